@@ -1,4 +1,5 @@
-# Valid values for the fields whose schema does not lead to one, by model: `Probe`, or `autoscaling.v2.MetricSpec` if that is ambiguous.
+# Valid values for the fields where none can be generated from the schema. Each key is a model name such as `Probe`, or a qualified name
+# such as `autoscaling.v2.MetricSpec` if the short one is ambiguous.
 #
 # The first example of a model is its smallest valid value; required fields that it lacks are generated. Each further example is merged
 # into the first when one of its fields is tested, and a null removes a field. `npm run compare` names the fields that need an example.
@@ -30,7 +31,7 @@ PodSpec:
   - { runtimeClassName: a, overhead: { memory: 1Ki } }
   - resources: { limits: { memory: 1Ki } }
   - ephemeralContainers: [{ name: debug }]
-  # Of two examples that have as much of a path, the first wins. These keep fileKeyRef out of the other variables.
+  # If two examples match a field path equally far, the first is used. These examples keep fileKeyRef out of the other variables.
   - { containers: [{ env: [{}] }] }
   - { initContainers: [{ name: init, env: [{}] }] }
   - { ephemeralContainers: [{ name: debug, env: [{}] }] }

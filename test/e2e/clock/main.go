@@ -1,4 +1,4 @@
-// A program with the timers that operators have. clock.test.ts has the same one in JavaScript.
+// This program uses the kinds of timers that operators use. clock.test.ts has an equivalent in JavaScript.
 package main
 
 import (

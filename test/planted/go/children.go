@@ -1,4 +1,4 @@
-// The StatefulSet of a database, and its claims.
+// Manages the StatefulSet and the PersistentVolumeClaims of a database.
 
 package main
 
@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// setFor is the set that a database should have. The database owns the claims too, so they go with it.
+// setFor returns the desired StatefulSet of a database. The database also owns the claims, so they are deleted with it.
 func setFor(db *Database) *appsv1.StatefulSet {
 	labels := map[string]string{"database": db.Name}
 	owners := []metav1.OwnerReference{*metav1.NewControllerRef(db, schema.GroupVersionKind{Group: "example.com", Version: "v1", Kind: "Database"})}
@@ -38,7 +38,7 @@ func setFor(db *Database) *appsv1.StatefulSet {
 	}
 }
 
-// cachedSet is nil if there is none, and fails while one of that name is on its way out.
+// cachedSet returns the StatefulSet from the cache, or nil if there is none. It fails while a set of that name awaits deletion.
 func cachedSet(db *Database) (*appsv1.StatefulSet, error) {
 	set, err := sets.StatefulSets(db.Namespace).Get(db.Name)
 	if err != nil {
@@ -50,7 +50,7 @@ func cachedSet(db *Database) (*appsv1.StatefulSet, error) {
 	return set, nil
 }
 
-// ensureSet creates the set, or puts back what differs and can be changed.
+// ensureSet creates the StatefulSet, or restores the mutable fields that differ.
 func ensureSet(db *Database, wanted *appsv1.StatefulSet) error {
 	set, err := cachedSet(db)
 	if err != nil {
@@ -68,13 +68,13 @@ func ensureSet(db *Database, wanted *appsv1.StatefulSet) error {
 	return err
 }
 
-// deleteSet deletes this very set, and no other of its name.
+// deleteSet deletes this StatefulSet, but never another one that has the same name.
 func deleteSet(set *appsv1.StatefulSet, policy metav1.DeletionPropagation) error {
 	options := metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &set.UID}, PropagationPolicy: &policy}
 	return ignoreMissing(client.AppsV1().StatefulSets(set.Namespace).Delete(ctx, set.Name, options))
 }
 
-// eachClaim asks the server, not a cache. It leaves out claims that are being deleted.
+// eachClaim lists claims from the API server, not from a cache. It skips claims that are being deleted.
 func eachClaim(db *Database, selector string, visit func(*corev1.PersistentVolumeClaim) error) error {
 	claims, err := client.CoreV1().PersistentVolumeClaims(db.Namespace).List(ctx, metav1.ListOptions{LabelSelector: selector})
 	for at := 0; err == nil && at < len(claims.Items); at++ {
@@ -90,7 +90,7 @@ func deleteClaim(claim *corev1.PersistentVolumeClaim) error {
 	return ignoreMissing(client.CoreV1().PersistentVolumeClaims(claim.Namespace).Delete(ctx, claim.Name, *options))
 }
 
-// growClaims asks for more storage for each claim that has less than the database wishes.
+// growClaims expands each claim that requests less storage than the database specifies.
 func growClaims(db *Database) error {
 	return eachClaim(db, "uid="+string(db.UID), func(claim *corev1.PersistentVolumeClaim) (err error) {
 		if compareStorage(db, claim) > 0 {
@@ -101,7 +101,7 @@ func growClaims(db *Database) error {
 	})
 }
 
-// compareStorage is positive if the database wishes for more than the claim asks for.
+// compareStorage returns a positive number if the database specifies more storage than the claim requests.
 func compareStorage(db *Database, claim *corev1.PersistentVolumeClaim) int {
 	wish := resource.MustParse(db.Spec.Storage)
 	return wish.Cmp(*claim.Spec.Resources.Requests.Storage())

@@ -1,12 +1,12 @@
-// Claims by name: its finalizer finds claims by the name of their database. With an old view of one that was deleted and made again,
-// it deletes the data of the new one. The twin finds them by the uid.
+// This operator's finalizer finds claims by the name of their database. If the cache is stale and the database was deleted and recreated,
+// it deletes the data of the new database. The fixed version finds claims by uid.
 
 package main
 
 func init() {
 	patterns["claims-by-name"] = pattern{
 		reconcile: func(db *Database) error {
-			// Nobody would collect the claims of a set that was made for a database that is gone.
+			// If we created a StatefulSet for a deleted database, its claims would never be cleaned up.
 			if err := confirm(db); err != nil {
 				return err
 			}

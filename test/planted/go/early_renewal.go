@@ -1,5 +1,4 @@
-// Early renewal: the pods should restart with a new certificate every 60 days. The period has the wrong unit, so they restart
-// every hour.
+// This operator should restart the pods with a new certificate every 60 days. The period has the wrong unit, so they restart every hour.
 
 package main
 

@@ -1,5 +1,5 @@
-// Interrupted resize: only the old set tells it that claims must grow, and it deletes that set first. If it dies then, the new set
-// has the new size and the claims keep the old one. The twin grows them first.
+// This operator detects a resize only from the old StatefulSet, which it deletes before it expands the claims. If it crashes in between,
+// the new set has the new size and the claims keep the old size. The fixed version expands the claims first.
 
 package main
 
@@ -16,7 +16,7 @@ func init() {
 		if set == nil || compareStorage(db, &set.Spec.VolumeClaimTemplates[0]) <= 0 {
 			return ensureSet(db, setFor(db))
 		}
-		// The templates of claims cannot be changed, so the set is made anew. Its pods stay.
+		// Claim templates are immutable, so the StatefulSet is recreated. Its pods keep running.
 		if err := deleteSet(set, metav1.DeletePropagationOrphan); err != nil || mended {
 			return err
 		}

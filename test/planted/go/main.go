@@ -1,6 +1,6 @@
 // The operators in Go, on client-go's informers: `planted PATTERN [--mended]`.
 //
-// This file has what the patterns share, and what is right in all of them: caches, a queue and the status.
+// This file holds the bug-free code that all patterns share: the caches, the work queue and the status updates.
 package main
 
 import (
@@ -51,7 +51,7 @@ const finalizer = "example.com/clean-up"
 
 var (
 	patterns = map[string]pattern{}
-	// Whether this is the twin that lacks the mistake.
+	// Whether to run the fixed version of the pattern.
 	mended    = slices.Contains(os.Args, "--mended")
 	ctx       = context.Background()
 	client    kubernetes.Interface
@@ -98,7 +98,7 @@ func main() {
 	}
 }
 
-// A set has the name of its database, so both have the same key.
+// A StatefulSet has the name of its database, so both have the same queue key.
 func enqueue(object any) {
 	if key, err := cache.DeletionHandlingMetaNamespaceKeyFunc(object); err == nil {
 		queue.Add(key)
@@ -153,7 +153,7 @@ func patch(db *Database, finalizers []string, status any, subresources ...string
 	return err
 }
 
-// confirm fails if the cache shows a wish that the server no longer has.
+// confirm fails if the cached database has a different uid or generation than the one on the API server.
 func confirm(db *Database) error {
 	now, err := databases.Namespace(db.Namespace).Get(ctx, db.Name, metav1.GetOptions{})
 	if err == nil && (now.GetUID() != db.UID || now.GetGeneration() != db.Generation) {

@@ -1,5 +1,5 @@
-// Missed deletion: an informer that learns of a deletion only by listing again hands over a tombstone, not the object. This handler
-// does not expect one, and panics.
+// An informer that detects a deletion only by relisting passes a tombstone instead of the object. This operator's handler does not expect
+// a tombstone, and panics.
 
 package main
 

@@ -1,5 +1,5 @@
-// Set by name: its finalizer deletes the set by its name. With an old view of a database that was deleted and made again, that is the
-// set of the new one. The twin deletes only a set that this database owns.
+// This operator's finalizer deletes the StatefulSet by name. If the cache is stale and the database was deleted and recreated, it deletes
+// the set of the new database. The fixed version checks the owner of the set first.
 
 package main
 

@@ -1,5 +1,5 @@
-// Stale resize: it makes the set anew whenever the sizes differ, not only when the wish is larger. An old view of the database has it
-// delete a set that was right.
+// This operator recreates the StatefulSet whenever the storage sizes differ, not only when the desired size is larger. A stale copy of
+// the database therefore makes it delete a correct set.
 
 package main
 

@@ -1,5 +1,5 @@
-// Stale shrink: it believes its cache, shrinks the set and deletes the claims beyond. With an old view, a member and its data are lost.
-// The twin asks the server first.
+// This operator trusts its cache when it scales the StatefulSet down and deletes the surplus claims. If the cache is stale, a member and
+// its data are lost. The fixed version checks with the API server first.
 
 package main
 

@@ -32,7 +32,7 @@ def path_of(resource, namespace=None, name=None):
 
 
 class Connection:
-    """One connection, for one thread."""
+    """A connection to the API server, for use by a single thread."""
 
     def __init__(self):
         self.http = http.client.HTTPSConnection(cluster["server"].removeprefix("https://"), context=tls)

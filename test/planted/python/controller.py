@@ -1,4 +1,4 @@
-"""What the patterns in Python share, and what is right in all of them: caches, a queue, and writes to children."""
+"""The bug-free code that all Python patterns share: the caches, the work queue, and writes to child objects."""
 
 import queue
 import sys
@@ -7,7 +7,7 @@ import time
 
 from api import ApiError, Connection, path_of
 
-# Whether this is the twin that lacks the mistake.
+# Whether to run the fixed version of the pattern.
 MENDED = "--mended" in sys.argv
 CONTAINER = {"name": "database", "image": "example.com/database:1"}
 RETRY_MIN_SECONDS, RETRY_MAX_SECONDS = 0.02, 1
@@ -52,7 +52,7 @@ def inform(resource, listed):
         for database in [name] if resource == "databases" else owners:
             changes.put((namespace, database))
 
-    # As client-go: any state will do for the first list, and later ones are consistent.
+    # As in client-go, the first list may be stale, and later lists are consistent.
     query = "?resourceVersion=0"
     while True:
         try:
@@ -93,7 +93,7 @@ class Database:
         self.owner = {"apiVersion": "example.com/v1", "kind": "Database", "name": self.name, "uid": stored["metadata"]["uid"]}
 
     def confirm(self):
-        """Raises if the cache shows the database as it no longer is."""
+        """Raises if the cached database is out of date."""
         if ask("GET", self.path)["metadata"]["resourceVersion"] != self.stored["metadata"]["resourceVersion"]:
             raise RuntimeError("the cache is behind")
 
@@ -111,7 +111,7 @@ class Database:
         return [name for namespace, name in list(caches[resource]) if namespace == self.namespace and name.startswith(prefix)]
 
     def ensure(self, resource, name, **wanted):
-        """Creates the child, or puts back the fields that differ."""
+        """Creates the child object, or restores the fields that differ."""
         child = self.cached(resource, name)
         metadata = {"name": name, "labels": {"database": self.name}, "ownerReferences": [self.owner | {"controller": True}]}
         if child is None:
@@ -123,7 +123,7 @@ class Database:
             ask("PATCH", path_of(resource, self.namespace, name), patch, "application/strategic-merge-patch+json")
 
     def ensure_set(self, replicas, container=CONTAINER):
-        """The database owns the claims too, so they go with it."""
+        """The database also owns the claims, so they are deleted with it."""
         labels = {"database": self.name}
         claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": self.spec["storage"]}}}
         spec = {

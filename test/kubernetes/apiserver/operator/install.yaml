@@ -1,4 +1,4 @@
-# What an operator ships: its kinds, who may use them, what it runs as, and what keeps that in bounds.
+# A typical operator's install manifest, with its CRDs, RBAC rules, workload, and the policies that limit the workload.
 apiVersion: v1
 kind: Namespace
 metadata: { name: backup-system, labels: { app: backup } }

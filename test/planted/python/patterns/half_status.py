@@ -1,5 +1,6 @@
-"""Half a status: it records a member only in the pass that creates its pod, by two writes. If it dies before the second, the member
-never counts as joined, and is never removed. The twin records members in every pass, and removes pods that it has no record of."""
+"""This operator records a member with two writes, and only in the reconcile that creates its pod. After a crash before the second write,
+the member never counts as joined and is never removed. The fixed version records members in every reconcile, and removes pods that it has
+no record of."""
 
 from controller import CONTAINER, MENDED, ordinal_of
 

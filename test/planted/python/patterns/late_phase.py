@@ -1,5 +1,6 @@
-"""Late phase: it shrinks the set before it stores the next phase, and in the old phase a missing pod is an error. If it dies between
-the two, it stays in that phase: the claim leaks, and later wishes are ignored. The twin takes a missing pod as one that has left."""
+"""This operator scales the StatefulSet down before it stores the next phase, and the old phase treats a missing pod as an error. After a
+crash between the two writes it is stuck in the old phase, so the claim leaks and later spec changes are ignored. The fixed version treats
+a missing pod as a member that has left."""
 
 from controller import MENDED, ordinal_of
 

@@ -1,5 +1,5 @@
-"""Stale switch: it deletes its keys when the cache says that TLS is off. With an old view, keys that are in use are deleted and made
-anew. The twin asks the server first."""
+"""This operator deletes the TLS keys when the cached database has TLS off. If the cache is stale, keys that are in use are deleted and
+recreated. The fixed version checks with the API server first."""
 
 import base64
 import os

@@ -1,5 +1,5 @@
-"""Unseen termination: it deletes the claim of a member only while it sees that member's pod terminate. If the pod is gone before it
-looks, the claim leaks. The twin deletes every claim beyond the number of members."""
+"""This operator deletes a member's claim only if it observes the member's pod terminating. If the pod is gone before the next reconcile,
+the claim leaks. The fixed version deletes every claim beyond the number of members."""
 
 from controller import CONTAINER, MENDED, ordinal_of
 
