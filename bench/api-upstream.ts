@@ -5,9 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { measureRequests, measureWatchFanOut, watchPathOf } from './api.js'
 import { warmUp, withCluster } from './cluster-process.js'
 import { credentialsOf, HttpLoad, type HttpResponse, requireSuccess } from './http-load.js'
-import { configMap, createNamespace } from './objects.js'
+import { configMap, createNamespace } from './load-objects.js'
 import { type Measurement, measureInRounds, type Scenario } from './scenario.js'
-import { hasUpstream, withUpstream } from './upstream.js'
+import { hasUpstream, withUpstream } from './upstream-control-plane.js'
 
 const rounds = 3
 const objectCount = 3_000

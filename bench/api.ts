@@ -7,9 +7,9 @@ import * as path from 'node:path'
 import { Worker } from 'node:worker_threads'
 import { ensurePki } from '../lib/cluster/index.js'
 import { withCluster } from './cluster-process.js'
-import type { BaselineServerSetup } from './floor-server.js'
+import type { BaselineServerSetup } from './http-baseline-server.js'
 import { credentialsOf, HttpLoad, type HttpResponse, type LoadResult } from './http-load.js'
-import { configMap, createNamespace } from './objects.js'
+import { configMap, createNamespace } from './load-objects.js'
 import type { Measurement, Scenario } from './scenario.js'
 
 const inFlight = 32
@@ -162,7 +162,7 @@ async function withBaselineServer<R>(use: (target: ApiTarget) => Promise<R>): Pr
   const bytesOf = (value: object): Uint8Array => new TextEncoder().encode(JSON.stringify(value))
   const list = { kind: 'List', items: Array.from({ length: listObjects }, (_, n) => configMap(n, `big-${n}`, listObjectBytes)) }
   const setup: BaselineServerSetup = { ...pki.server, object: bytesOf(configMap(0)), list: bytesOf(list) }
-  const worker = new Worker(new URL('./floor-server.js', import.meta.url), { workerData: setup })
+  const worker = new Worker(new URL('./http-baseline-server.js', import.meta.url), { workerData: setup })
   const port = await new Promise<number>((resolve, reject) => {
     worker.once('message', resolve)
     worker.once('error', reject)

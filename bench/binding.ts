@@ -9,10 +9,10 @@ import type { ChildProcess } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ClusterProcess } from './cluster-process.js'
 import { credentialsOf, HttpLoad } from './http-load.js'
-import { createNamespace } from './objects.js'
-import { processCpuMs } from './processor.js'
+import { createNamespace } from './load-objects.js'
+import { processCpuMs } from './process-usage.js'
 import type { Measurement, Scenario } from './scenario.js'
-import { isInstalled, killAndWait, startScheduler, UpstreamControlPlane, upstreamScheduler } from './upstream.js'
+import { isInstalled, killAndWait, startScheduler, UpstreamControlPlane, upstreamScheduler } from './upstream-control-plane.js'
 
 const nodeCounts = [100, 1000]
 const pods = 2000

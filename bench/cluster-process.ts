@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { callControl, controlSocketPath } from '../lib/io/control/node/index.js'
 import type { ClusterStatus } from '../lib/kubernetes/health/index.js'
-import { processCpuMs } from './processor.js'
+import { processCpuMs } from './process-usage.js'
 
 export const kabukiCommand = fileURLToPath(new URL('../bundle/kabuki.js', import.meta.url))
 export const commandOfCheckout = (checkout: string): string => path.resolve(checkout, 'dist/bundle/kabuki.js')

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Client } from '../lib/testing/index.js'
 import { type ClusterProcess, withCluster } from './cluster-process.js'
-import { residentBytes } from './processor.js'
+import { residentBytes } from './process-usage.js'
 import { type Measurement, measureInRounds, type Scenario } from './scenario.js'
 import { webDeployment } from './week-workload.js'
 

@@ -2,7 +2,7 @@
 
 import { withCluster } from './cluster-process.js'
 import { credentialsOf, HttpLoad } from './http-load.js'
-import { configMap, createNamespace } from './objects.js'
+import { configMap, createNamespace } from './load-objects.js'
 import type { Scenario } from './scenario.js'
 
 const minutesDefault = 1

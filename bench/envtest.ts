@@ -12,7 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { ensurePki, freePort } from '../lib/cluster/index.js'
 import { median } from './measure.js'
-import { residentBytes } from './processor.js'
+import { residentBytes } from './process-usage.js'
 import type { Measurement, Scenario } from './scenario.js'
 
 const rounds = 5

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url'
 import type { Plan } from '../lib/explore/analysis/index.js'
 import { ClusterPool, type ExploreProgress, readWorkload, runExploration, Search, type SearchOptions } from '../lib/explore/runner/index.js'
 import { median } from './measure.js'
-import { processCpuMs, residentBytes } from './processor.js'
+import { processCpuMs, residentBytes } from './process-usage.js'
 import type { Scenario } from './scenario.js'
 
 const jobs = 4

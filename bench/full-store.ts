@@ -6,10 +6,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { ClusterProcess, kabukiCommand } from './cluster-process.js'
 import { diskUsageBytes } from './folder-size.js'
 import { credentialsOf, HttpLoad, type HttpResponse, requireSuccess } from './http-load.js'
-import { peakResidentBytes, residentBytes } from './processor.js'
+import { peakResidentBytes, residentBytes } from './process-usage.js'
 import type { Measurement, Scenario } from './scenario.js'
 
-/** The minimum memory with which a default cluster gets the full storage quota (see `lib/cluster/heaps.ts`). */
+/** The minimum memory with which a default cluster gets the full storage quota (see `lib/cluster/heap-limits.ts`). */
 const requiredMemoryBytes = 11 * 2 ** 30
 const secretBytes = 200_000
 const inFlight = 4

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type ClusterProcess, commandOfCheckout, withCluster } from './cluster-process.js'
-import { residentBytes } from './processor.js'
+import { residentBytes } from './process-usage.js'
 import type { Measurement, Scenario } from './scenario.js'
 
 const firstSampleMs = 5_000

@@ -6,11 +6,11 @@
 
 import { withCluster } from './cluster-process.js'
 import { credentialsOf, HttpLoad, type HttpResponse } from './http-load.js'
+import { configMap, createNamespace } from './load-objects.js'
 import { median, type Pair, runAlternating } from './measure.js'
-import { configMap, createNamespace } from './objects.js'
 import { RealEtcd } from './real-etcd.js'
 import type { Measurement } from './scenario.js'
-import { UpstreamControlPlane } from './upstream.js'
+import { UpstreamControlPlane } from './upstream-control-plane.js'
 
 const turns = 5
 /** These turns are not measured, because V8 is still compiling our code. */

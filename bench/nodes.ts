@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type ClusterProcess, commandOfCheckout, warmUp, withCluster } from './cluster-process.js'
 import { credentialsOf, HttpLoad } from './http-load.js'
-import { peakResidentBytes, residentBytes } from './processor.js'
+import { peakResidentBytes, residentBytes } from './process-usage.js'
 import { type Measurement, measureInRounds, type Scenario } from './scenario.js'
 
 const podsPerNode = 10

@@ -6,7 +6,7 @@ import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
 import { freePort } from '../lib/cluster/index.js'
-import { processCpuMs } from './processor.js'
+import { processCpuMs } from './process-usage.js'
 
 const portFirst = 31_000
 const portSpan = 1_000

@@ -2,7 +2,7 @@
 
 import { type ClusterProcess, commandOfCheckout, warmUp, withCluster } from './cluster-process.js'
 import { type Measurement, measureInRounds, type Scenario } from './scenario.js'
-import { hasUpstream, withUpstream } from './upstream.js'
+import { hasUpstream, withUpstream } from './upstream-control-plane.js'
 
 const rounds = { ephemeral: 10, onDisk: 5 }
 

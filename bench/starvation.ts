@@ -9,7 +9,7 @@ import { type ClusterProcess, withCluster } from './cluster-process.js'
 import { credentialsOf, HttpLoad, requireSuccess } from './http-load.js'
 import { deployAndWait } from './nodes.js'
 import type { Measurement, Scenario } from './scenario.js'
-import { killAndWait } from './upstream.js'
+import { killAndWait } from './upstream-control-plane.js'
 
 const busyPerCore = 20
 const nodes = 300

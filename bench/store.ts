@@ -162,7 +162,7 @@ function createGrpcContender(endpoints: readonly string[], stop: () => Promise<v
 }
 
 async function startBaselineContender(): Promise<Contender> {
-  const worker = new Worker(new URL('./grpc-floor.js', import.meta.url))
+  const worker = new Worker(new URL('./grpc-baseline-server.js', import.meta.url))
   const port = await new Promise<number | string>((resolve, reject) => {
     worker.once('message', resolve)
     worker.once('error', reject)

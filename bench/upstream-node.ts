@@ -8,7 +8,7 @@ import { hostname } from 'node:os'
 import { nodeImage } from '../build/lab/index.js'
 import { Client } from '../lib/testing/index.js'
 import { removePods, startPods } from './pod-starts.js'
-import { UpstreamControlPlane, unlimitedRate } from './upstream.js'
+import { UpstreamControlPlane, unlimitedRate } from './upstream-control-plane.js'
 import type { MachineRequest, MachineResponse } from './upstream-machine.js'
 
 const startTimeoutMs = 60_000

@@ -1,7 +1,7 @@
 // The wire benchmark has two actors. The driver sends asks and tells, and the peer replies to the asks and counts the tells.
 
 import { type Actor, type AnyActor, ask, type DeferredReply, type Flow, type Ref } from '../lib/runtime/actor/index.js'
-import { samplePod } from './pod.js'
+import { samplePod } from './sample-pod.js'
 
 export interface PeerProtocol {
   range(query: { readonly n: number }): { readonly ok: number; readonly n: number }

@@ -8,7 +8,7 @@ import type { Ref } from '../lib/runtime/actor/index.js'
 import { type BenchmarkResult, type Comparison, measureComparisons } from './measure.js'
 import { printResults } from './report.js'
 import { creditEvery, type DriverProtocol } from './wire-actors.js'
-import { type BaselineRun, WireBaseline } from './wire-bare.js'
+import { type BaselineRun, WireBaseline } from './wire-baseline.js'
 
 const driver = 'm1/driver' as Ref<DriverProtocol>
 const peer = 'm2/peer'

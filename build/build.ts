@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { bundle } from './bundle.js'
 import { writeDeclarations } from './declarations.js'
 import { buildResources } from './schemas/resources.js'
-import { removeStaleOutput } from './stale.js'
+import { removeStaleOutput } from './stale-output.js'
 
 const startMs = performance.now()
 removeStaleOutput(fileURLToPath(new URL('../../', import.meta.url)))

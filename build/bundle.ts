@@ -5,16 +5,16 @@ import { createRequire } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
-import { actorNames as catalog } from '../actors/roster.js'
+import { actorNames as catalog } from '../actors/catalog.js'
 import { sharedBundles } from '../lib/cluster/index.js'
-import { lazyModules, lazyModulesPlugin } from './bundles/apart.js'
-import { addShellLauncher } from './bundles/command.js'
+import { coldCacheName, loaderSource } from './bundles/code-cache-loader.js'
+import { lazyModules, lazyModulesPlugin } from './bundles/lazy-modules.js'
 import { bundleLibraries, externalLibrariesPlugin } from './bundles/libraries.js'
 import { writeLicenses } from './bundles/licenses.js'
-import { coldCacheName, loaderSource } from './bundles/loader.js'
-import { warmCaches } from './bundles/warm.js'
-import { directImportsPlugin } from './dashboard/doors.js'
-import { buildDashboard } from './dashboard/page.js'
+import { addShellLauncher } from './bundles/shell-launcher.js'
+import { warmCaches } from './bundles/warm-code-caches.js'
+import { buildDashboard } from './dashboard/build-dashboard.js'
+import { directImportsPlugin } from './dashboard/direct-imports.js'
 
 const root = fileURLToPath(new URL('../', import.meta.url))
 const checkout = fileURLToPath(new URL('../../', import.meta.url))
@@ -74,7 +74,7 @@ export async function bundle(): Promise<void> {
     ...common,
     entryPoints: [
       { in: `${root}bin/kabuki.js`, out: 'kabuki' },
-      { in: `${root}actors/roster.js`, out: 'roster' },
+      { in: `${root}actors/catalog.js`, out: 'roster' }, // Released programs pass this file as `rosterUrl`.
       ...Object.entries(lazyModules).map(([out, file]) => ({ in: `${root}${file}`, out })),
       // The worker entry point for programs that supply their own actor catalog.
       { in: `${root}lib/cluster/worker-main.js`, out: 'worker-main' },

@@ -22,7 +22,7 @@ if (values.parts) {
 }
 
 const { default: t } = await import('tap')
-const { findTestFiles, ownProcessPrefixes } = await import('./suites/shelf.js')
+const { findTestFiles, ownProcessPrefixes } = await import('./suites/suite.js')
 const timeoutMs = 1_200_000
 
 function run(test, files: readonly string[], concurrency: number, variables = {}): void {

@@ -4,7 +4,7 @@ import { advanceClockInSteps, type ClockParams } from '../../lib/cluster/index.j
 import { formatDuration } from '../../lib/runtime/std/index.js'
 import { Interruption } from '../interruption.js'
 import { Progress } from '../progress.js'
-import { type CommandOptions, callCluster, printResult } from './call.js'
+import { type CommandOptions, callCluster, printResult } from './control-client.js'
 
 interface ClockResponse {
   readonly clusterTime: string

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { FaultRecord } from '../../lib/faults/index.js'
 import { toPrintableLine } from '../../lib/runtime/std/index.js'
-import { type CommandOptions, callCluster, isRunning, printResult } from './call.js'
+import { type CommandOptions, callCluster, isRunning, printResult } from './control-client.js'
 
 const stopTimeoutMs = 30_000
 const pollMs = 20

@@ -3,8 +3,8 @@
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
 import { kabukiCommand } from '../../lib/cluster/index.js'
-import { runUserProgram } from '../guest.js'
-import { isRunning, notRunningMessage } from './call.js'
+import { runUserProgram } from '../user-program.js'
+import { isRunning, notRunningMessage } from './control-client.js'
 
 const pingTimeoutMs = 2_000
 const offlineVerbs = ['completion', 'config', 'help', 'kustomize', 'options', 'plugin']

@@ -3,7 +3,7 @@
 import type { ServiceRoute } from '../../lib/cluster/index.js'
 import { joinHostPort } from '../../lib/runtime/std/index.js'
 import { proxyModeDescriptions } from '../arguments.js'
-import { type CommandOptions, callCluster, printResult } from './call.js'
+import { type CommandOptions, callCluster, printResult } from './control-client.js'
 
 const recentConnectionsMax = 10
 

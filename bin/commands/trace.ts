@@ -8,7 +8,7 @@ import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
 import { Interruption } from '../interruption.js'
-import { type CommandOptions, printResult } from './call.js'
+import { type CommandOptions, printResult } from './control-client.js'
 import { requestDashboardUrls } from './dashboard.js'
 
 export interface TraceOptions extends CommandOptions {

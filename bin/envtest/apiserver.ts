@@ -10,8 +10,8 @@ import { readTokenFile } from '../settings/token-file.js'
 import { printVersionHints } from '../version-hints.js'
 import { apiserverFlagKinds, clusterOptionsOf, readFeatureGates } from './apiserver-flags.js'
 import { offerClock, testClockSocket } from './clock.js'
+import { exitOnSignal, exitWithParent } from './exit-with-parent.js'
 import { formatUsage, lastValue, listValues, type ParsedFlags, parseFlags } from './flags.js'
-import { exitOnSignal, exitWithParent } from './parent.js'
 
 const dataDirPath = '/kabuki/data-dir'
 const etcdTimeoutMs = 5_000

@@ -5,8 +5,8 @@
 import { createServer, type Socket } from 'node:net'
 import * as path from 'node:path'
 import { write, writeError } from '../output.js'
+import { exitOnSignal, exitWithParent } from './exit-with-parent.js'
 import { type FlagKinds, formatUsage, lastValue, parseFlags } from './flags.js'
-import { exitOnSignal, exitWithParent } from './parent.js'
 
 const flagKinds: FlagKinds = {
   'advertise-client-urls': 'idle',

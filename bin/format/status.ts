@@ -3,8 +3,8 @@
 import { warningLines } from '../../lib/faults/index.js'
 import type { ActorLine, ClusterStatusReport } from '../../lib/kubernetes/health/index.js'
 import { formatDuration, toPrintableLine } from '../../lib/runtime/std/index.js'
-import { renderExternalNodes } from './foreign-nodes.js'
-import { formatMembers } from './overview.js'
+import { renderExternalNodes } from './external-nodes.js'
+import { formatMembers } from './status-overview.js'
 import { formatTable } from './table.js'
 
 const dedicatedColumns = new Set(['address', 'actor', 'thread', 'state', 'restarts', 'mailbox', 'turns', 'busyMs'])

@@ -3,9 +3,9 @@
 import { closeSync, mkdirSync, openSync } from 'node:fs'
 import * as path from 'node:path'
 import type { ApiserverSettings, AuditDeliveryOptions } from '../../lib/kubernetes/apiserver/index.js'
-import type { FlagValues } from './given.js'
-import { invalidConfigError, readConfigFile } from './plain.js'
-import { readWebhookKubeconfig } from './server-file.js'
+import { invalidConfigError, readConfigFile } from './config-file.js'
+import type { FlagValues } from './flag-values.js'
+import { readWebhookKubeconfig } from './webhook-kubeconfig.js'
 
 type AuditSettings = NonNullable<ApiserverSettings['audit']>
 

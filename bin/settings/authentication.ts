@@ -2,10 +2,10 @@
 
 import * as path from 'node:path'
 import type { ApiserverSettings, IssuerSettings } from '../../lib/kubernetes/apiserver/index.js'
+import { invalidConfigError, readConfigFile } from './config-file.js'
 import { readOptionFile } from './file-text.js'
-import type { FlagValues } from './given.js'
-import { invalidConfigError, readConfigFile } from './plain.js'
-import { readWebhookKubeconfig } from './server-file.js'
+import type { FlagValues } from './flag-values.js'
+import { readWebhookKubeconfig } from './webhook-kubeconfig.js'
 
 type Settings = Pick<ApiserverSettings, 'authentication' | 'tokenWebhook' | 'proxies'>
 

@@ -1,9 +1,9 @@
 // Reads kube-apiserver's authorization flags (kubernetes, pkg/kubeapiserver/options/authorization.go).
 
 import type { ApiserverSettings } from '../../lib/kubernetes/apiserver/index.js'
-import type { FlagValues } from './given.js'
-import { invalidConfigError, readConfigFile } from './plain.js'
-import { readWebhookKubeconfig } from './server-file.js'
+import { invalidConfigError, readConfigFile } from './config-file.js'
+import type { FlagValues } from './flag-values.js'
+import { readWebhookKubeconfig } from './webhook-kubeconfig.js'
 
 type Authorizers = NonNullable<ApiserverSettings['authorizers']>
 type BuiltIn = Exclude<Authorizers[number]['type'], 'Webhook'>

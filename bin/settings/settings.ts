@@ -3,7 +3,7 @@
 
 import * as path from 'node:path'
 import type { ApiserverSettings } from '../../lib/kubernetes/apiserver/index.js'
-import { FlagValues } from './given.js'
+import { FlagValues } from './flag-values.js'
 
 /** `flags` maps each flag, without `--`, to all its values. The code for a group of flags is loaded only if one of them is set. */
 export async function readApiserverSettings(flags: Readonly<Record<string, readonly string[]>>): Promise<ApiserverSettings> {
@@ -38,7 +38,7 @@ async function readEncryptionSettings(flagValues: FlagValues): Promise<Apiserver
     return undefined
   }
   const { parseEncryptionConfig } = await import('../../lib/kubernetes/apiserver/index.js')
-  const { invalidConfigError, readConfigFile } = await import('./plain.js')
+  const { invalidConfigError, readConfigFile } = await import('./config-file.js')
   const parsed = parseEncryptionConfig(readConfigFile(flag, file))
   if (!parsed.ok) throw invalidConfigError(flag, file, parsed.errors)
   return { sealings: parsed.encryptedResources, ...(reloads && { file: path.resolve(file) }) }

@@ -83,7 +83,7 @@ export const externalLibrariesPlugin: Plugin = {
  * because just-bash loads each command, and its HTTP client, on first use.
  */
 async function withoutUnusedCommands(root: string): Promise<Plugin> {
-  const { libraryPrograms } = await import(pathToFileURL(`${root}dist/lib/containers/shell/node/programs/library.js`).href)
+  const { libraryPrograms } = await import(pathToFileURL(`${root}dist/lib/containers/shell/node/programs/just-bash-programs.js`).href)
   return {
     name: 'unused',
     setup({ onResolve, onLoad }) {

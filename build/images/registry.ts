@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { gzipSync } from 'node:zlib'
-import { ensureCacheFolder, unpackDebianPackage } from '../debian.js'
+import { ensureCacheFolder, unpackDebianPackage } from '../debian-packages.js'
 import { buildImage, type ImageName, type TestImage } from './images.js'
 
 export type { ImageName }

@@ -8,10 +8,10 @@
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
-import { NamespaceHolder } from './keeper.js'
+import { missingProgramsMessage } from './find-executables.js'
+import { prepareNodeSetup } from './kubeadm-node.js'
 import { linkSetupCommands, Machine, type MachineSetup, type SwitchPort } from './machine.js'
-import { prepareNodeSetup } from './node.js'
-import { missingProgramsMessage } from './programs.js'
+import { NamespaceHolder } from './namespace-holder.js'
 
 const addressOf = (host: number): string => `198.18.0.${host}`
 const gatewayHost = 254
@@ -68,7 +68,7 @@ export class Lab {
     return this.#add(name, {})
   }
 
-  /** Adds a machine that is ready for `kubeadm join` (see `node.ts`). Throws if this host cannot run nodes. */
+  /** Adds a machine that is ready for `kubeadm join` (see `kubeadm-node.ts`). Throws if this host cannot run nodes. */
   node(name: string): Promise<Machine> {
     return this.#add(name, prepareNodeSetup())
   }

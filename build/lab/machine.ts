@@ -13,7 +13,7 @@ import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
 import { quoteShellArg } from '../../lib/cluster/index.js'
-import { NamespaceHolder } from './keeper.js'
+import { NamespaceHolder } from './namespace-holder.js'
 import { LabProgram } from './program.js'
 
 export interface MachineRunOptions {

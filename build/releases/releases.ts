@@ -8,10 +8,10 @@ import { parse } from 'yaml'
 import { type KubernetesVersion, kubernetesVersions, parseVersion } from '../../lib/kubernetes/gates/index.js'
 import type { ClusterRole } from '../../lib/kubernetes/kinds/index.js'
 import { apiTableFile, formatApiTable, formatAttributes, typeName } from '../schemas/api-table.js'
-import { metaModels, namedKinds } from '../schemas/served.js'
-import { historySource, readGates } from './gates.js'
-import { readSource } from './source.js'
-import { readTypes } from './structs.js'
+import { metaModels, namedKinds } from '../schemas/served-kinds.js'
+import { historySource, readGates } from './feature-gates.js'
+import { readTypes } from './go-structs.js'
+import { readSource } from './upstream-source.js'
 
 const selectedVersion = parseVersion(process.argv[2] ?? 'latest')
 const roots = [...namedKinds.flatMap(({ schemaName }) => [schemaName, `${schemaName}List`]), ...metaModels].map(typeName)

@@ -24,12 +24,12 @@ import { dist, packageVersion } from '../kubectl-layer.js'
 import { apiTableFile, readApiTable } from './api-table.js'
 import { clientPackage, readClientModels } from './client-models.js'
 import { etcdClientVersion, readEtcdProtos } from './etcd-protos.js'
+import { kabukiGroupDocuments, kabukiGroupSchemas } from './kabuki-group.js'
 import { buildModels } from './models.js'
 import { readOperations } from './operations.js'
-import { kabukiGroupDocuments, kabukiGroupSchemas } from './own-group.js'
 import { buildMessages } from './protobuf.js'
 import { buildSchemas, rootsOf } from './schemas.js'
-import { namedKinds, publishedKinds, servedKinds } from './served.js'
+import { namedKinds, publishedKinds, servedKinds } from './served-kinds.js'
 
 const resources = join(dist, 'resources')
 const stampFile = join(dist, 'cache', 'resources.stamp')

@@ -5,7 +5,7 @@
 import type { KindNames } from '../../lib/kubernetes/names/index.js'
 import type { Schema } from '../../lib/kubernetes/object/index.js'
 import { type Models, reachableModels } from '../../lib/kubernetes/openapi/index.js'
-import { metaModels } from './served.js'
+import { metaModels } from './served-kinds.js'
 
 /** Returns the schemas of all models that the kinds use, and of the API machinery's models. */
 export function buildSchemas(models: Models, kinds: readonly KindNames[]): Record<string, Schema> {

@@ -1,18 +1,18 @@
 // Shrinks a history, within a budget, to a small part that still violates the same guarantee.
 //
-// Usually two or three responses contradict each other directly (see `store/facts.ts`), and the rest is dropped.
+// Usually two or three responses contradict each other directly (see `store/contradictions.ts`), and the rest is dropped.
 // Otherwise we drop only what no other response depends on: everything after some instant, and reads and watches.
 // Writes stay, because without them their values would appear to come from nowhere.
 
 import { addToMultimap } from '../runtime/std/index.js'
-import { describeOperation, describeWatch } from './excerpt.js'
+import { describeOperation, describeWatch } from './format.js'
 import { guarantees, type Violation } from './guarantee.js'
-import { checkLeases, describeLeaseOperation, type LeaseHistory, type LeaseOperation } from './lease/lease.js'
-import type { RegisterHistory, RegisterOperation } from './register/register.js'
-import { checkRegisters, groupOperationsByKey } from './register/registers.js'
-import { findContradictions } from './store/facts.js'
+import { checkLeases, describeLeaseOperation, type LeaseHistory, type LeaseOperation } from './lease/check-leases.js'
+import { checkRegisters, groupOperationsByKey } from './register/check-registers.js'
+import type { RegisterHistory, RegisterOperation } from './register/history.js'
+import { checkStore, type StoreCheckInput } from './store/check-store.js'
+import { findContradictions } from './store/contradictions.js'
 import type { StoreHistory, StoreOperation, WatchRecord } from './store/history.js'
-import { checkStore, type StoreCheckInput } from './store/store.js'
 
 /** The budget for shrinking. It limits the number of checks, and the total number of operations in those checks. */
 export const shrinkChecksMax = 400

@@ -1,16 +1,16 @@
 // Computes the verdict on a recorded history of any kind, using only its lines and its header.
 
-import { checkApi } from './api/api.js'
+import { checkApi } from './api/check-api.js'
 import type { ApiViolation } from './api/guarantee.js'
-import { checkAuth } from './auth/auth.js'
+import { checkAuth } from './auth/check-auth.js'
 import type { Violation } from './guarantee.js'
 import type { DecodedHistory } from './jsonl/decoder.js'
-import type { HistoryHeader, Verdict } from './jsonl/jsonl.js'
-import { checkLeases } from './lease/lease.js'
-import { checkRegisters } from './register/registers.js'
+import type { HistoryHeader, Verdict } from './jsonl/encoder.js'
+import { checkLeases } from './lease/check-leases.js'
+import { checkRegisters } from './register/check-registers.js'
+import { checkStore, type StoreCheckInput } from './store/check-store.js'
 import { possibleOpsOf, type StoreHistory, type WatchRecord } from './store/history.js'
 import { rangeContains } from './store/model.js'
-import { checkStore, type StoreCheckInput } from './store/store.js'
 
 export interface HistoryVerdict {
   readonly verdict: Verdict

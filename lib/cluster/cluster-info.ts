@@ -1,7 +1,7 @@
 // The read-only views of a running cluster that its request handlers take. A handler that needs more declares it in its own file.
 
 import type { ClusterConfig, ClusterTopology } from '../topology/index.js'
-import type { ClusterRuntime } from './host.js'
+import type { ClusterRuntime } from './cluster-runtime.js'
 import type { Membership } from './members/membership.js'
 
 /** The state that is needed to find and call the cluster's actors. */

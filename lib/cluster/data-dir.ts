@@ -18,8 +18,8 @@ import {
 import { hasOwnNetwork } from '../io/network/index.js'
 import { removeScratch, unlockDirectories } from '../runtime/threads/index.js'
 import type { NodeChanges } from '../topology/index.js'
-import { withProcessLock } from './claim.js'
 import { kabukiCommand } from './command-line.js'
+import { withProcessLock } from './socket-lock.js'
 
 /** Removal is retried because threads and containers that are shutting down may still write files. */
 const removalRetries = { maxRetries: 3, retryDelay: 20 }

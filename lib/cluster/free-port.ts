@@ -4,12 +4,12 @@
 // restarts. Port N is reserved by a socket on port N of a dedicated address, which also keeps away programs that listen on all addresses.
 
 import { type ClaimedPort, holdUdpPort } from '../io/network/index.js'
-import { type Listen, listenExclusively, type Release } from './claim.js'
+import { type Listen, listenExclusively, type Release } from './socket-lock.js'
 
 export type { ClaimedPort }
 
 const triesMax = 100
-// This address is above the ranges that clusters claim (see `addresses.ts`).
+// This address is above the ranges that clusters claim (see `loopback-ranges.ts`).
 const claimAddress = '127.251.255.254'
 
 /** Returns the first free port, starting at `first`. Throws if the next hundred ports are all taken. */

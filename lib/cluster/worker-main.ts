@@ -2,6 +2,6 @@
 
 import { workerData } from 'node:worker_threads'
 import type { WorkerSetup } from '../runtime/threads/index.js'
-import { runClusterWorker } from './host.js'
+import { runClusterWorker } from './cluster-runtime.js'
 
 runClusterWorker(import((workerData as WorkerSetup).rosterUrl))

@@ -5,7 +5,7 @@
 import type { ApiRule } from '../kubernetes/apiserver/index.js'
 import type { PodFault, ShutdownGrace, StarvedResource } from '../kubernetes/kubelet/index.js'
 import type { ClockCondition, DiskCondition, LinkCondition, TrafficRule } from '../runtime/actor/index.js'
-import type { ComponentConditions } from './part-conditions.js'
+import type { ComponentConditions } from './component-conditions.js'
 
 export interface FaultConditions {
   readonly parts: ComponentConditions

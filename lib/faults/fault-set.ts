@@ -2,8 +2,8 @@
 
 import { type Fault, faultKindOf } from './catalogue.js'
 import { emptyConditions, type FaultConditions } from './conditions.js'
-import { hasNoTargets, healableUnitsOf } from './hit.js'
 import type { AffectedTargets, ResolvedFault } from './kind.js'
+import { hasNoTargets, healableUnitsOf } from './remaining-targets.js'
 
 export interface ActiveFault extends ResolvedFault {
   readonly fault: Fault

@@ -1,7 +1,7 @@
 // Formats a fault as a command line or as a sentence.
 
 import { type Fault, faultKindOf } from './catalogue.js'
-import { faultOptionsOf } from './form.js'
+import { faultOptionsOf } from './fault-parameters.js'
 import { formatOption } from './options.js'
 
 const quoteArg = (text: string): string => (/^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`)

@@ -6,13 +6,10 @@
 // cluster.
 
 import { type Fault, faultKindOf, findFaultKind } from './catalogue.js'
+import { actorsIn, isTransient } from './component-conditions.js'
 import type { FaultConditions } from './conditions.js'
 import { FaultError } from './fault.js'
 import { type ActiveFault, FaultSet } from './fault-set.js'
-import { withoutComponents } from './hit.js'
-import type { FaultHitCounts, FaultHost, HostAction } from './host.js'
-import { type AffectedTargets, noTargets, type ResolvedFault } from './kind.js'
-import { bypassWarnings } from './kinds/link-warnings.js'
 import {
   type HealingPlan,
   needsCurrentPods,
@@ -20,15 +17,18 @@ import {
   planHealingWithoutTopology,
   planHealingWithTopology,
   resumeWarnings
-} from './mending.js'
-import { actorsIn, isTransient } from './part-conditions.js'
+} from './healing.js'
+import type { FaultHitCounts, FaultHost, HostAction } from './host.js'
+import { type AffectedTargets, noTargets, type ResolvedFault } from './kind.js'
+import { bypassWarnings } from './kinds/link-warnings.js'
+import { formatLines, formatNames } from './messages.js'
 import { readFault } from './read-fault.js'
 import { type FaultList, type FaultRecord, faultRecordOf, formatHitCount } from './record.js'
+import { withoutComponents } from './remaining-targets.js'
 import { awaitAll, awaitResult, type FaultSteps } from './steps.js'
-import { resolveTargets, topologyQueryFor } from './targets/aim.js'
+import { resolveTargets, topologyQueryFor } from './targets/resolve.js'
 import type { FaultTopology } from './targets/topology.js'
 import { warningLine, warningsOf } from './warnings.js'
-import { formatLines, formatNames } from './words.js'
 
 export interface Injected {
   /** A description of what was done, followed by a line for each warning. */

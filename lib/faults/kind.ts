@@ -1,10 +1,10 @@
 // The type of a catalogue entry. An entry declares a fault and describes its effects as data, which the hosts then apply.
 
+import type { PlacedComponent } from './component-conditions.js'
 import type { FaultConditions } from './conditions.js'
 import type { FaultBase } from './fault.js'
 import type { HostAction } from './host.js'
 import type { FaultOption } from './options.js'
-import type { PlacedComponent } from './part-conditions.js'
 import type { FaultTopology, PodInfo } from './targets/topology.js'
 
 /** The type of targets that a fault accepts. It determines which lists of its `AffectedTargets` are filled. */

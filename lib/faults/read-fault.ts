@@ -3,10 +3,10 @@
 import { getOwn } from '../runtime/std/index.js'
 import { catalogue, type Fault, findFaultKind } from './catalogue.js'
 import { FaultError } from './fault.js'
-import { faultOptionsOf, targetParametersOf } from './form.js'
+import { faultOptionsOf, targetParametersOf } from './fault-parameters.js'
 import type { FaultKind } from './kind.js'
 import { camelCase, defaultOf, type FaultOption, readOption } from './options.js'
-import { withTargetPath } from './targets/aim.js'
+import { withTargetPath } from './targets/resolve.js'
 import { parseTarget } from './targets/syntax.js'
 
 type Fields = Readonly<Record<string, unknown>>

@@ -4,7 +4,7 @@ import { type Fault, faultKindOf } from './catalogue.js'
 import type { ActiveFault } from './fault-set.js'
 import { describeFault, formatFault } from './format-fault.js'
 import type { FaultHitCounts } from './host.js'
-import { affectedNames, formatNames } from './words.js'
+import { affectedNames, formatNames } from './messages.js'
 
 export interface FaultRecord {
   readonly id: string

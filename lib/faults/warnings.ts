@@ -3,10 +3,10 @@
 // in every report of it.
 
 import type { AffectedTargets, FaultKind, ResolvedFault } from './kind.js'
+import { formatNames } from './messages.js'
 import { matchesPodTerm, podKeyOf } from './targets/pods.js'
 import { parseTarget } from './targets/syntax.js'
 import type { FaultTopology, PodInfo, RuntimeName } from './targets/topology.js'
-import { formatNames } from './words.js'
 
 export function warningsOf(kind: FaultKind, resolved: ResolvedFault, topology: FaultTopology): string[] {
   return [

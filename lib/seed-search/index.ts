@@ -1,7 +1,7 @@
 // Runs many seeds, and shrinks those that fail.
 
 export { writeFailureFiles } from './failure-files.js'
-export { InThreadSeedRunner } from './here.js'
+export { InThreadSeedRunner } from './in-thread-runner.js'
 export {
   type BatchResult,
   formatRareEvent,
@@ -14,4 +14,4 @@ export {
   searchWorkloads,
   shareOf
 } from './search.js'
-export { type FailingCase, failureReasonsOf, type ShrinkResult, shrinkFailure, shrinkWorkloadFailure } from './shrinking.js'
+export { type FailingCase, failureReasonsOf, type ShrinkResult, shrinkFailure, shrinkWorkloadFailure } from './shrink-runner.js'

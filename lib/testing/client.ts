@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { readKubeconfig } from '../cluster/index.js'
 import { flattenManifestLists, readDocuments } from '../kubernetes/yaml/index.js'
 import { escapeForYaml } from '../runtime/std/index.js'
-import { ResponseRecorder } from './sightings.js'
+import { ResponseRecorder } from './response-recorder.js'
 
 /** Any API object. Its other fields depend on its kind. */
 export interface KubernetesObject {

@@ -2,9 +2,9 @@
 
 import { dnsAddress } from '../kubernetes/network/index.js'
 import type { Ref } from '../runtime/actor/index.js'
-import type { ClusterEnvironment } from './ground.js'
+import type { ClusterConfig } from './cluster-config.js'
+import type { ClusterEnvironment } from './cluster-environment.js'
 import { hasNodes } from './nodes.js'
-import type { ClusterConfig } from './shape.js'
 
 /** A cluster has a DNS server if any pod can look up a name, whether on a built-in node or on a node that may join later. */
 export const hasDns = (config: ClusterConfig, environment: ClusterEnvironment): boolean =>

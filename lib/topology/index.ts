@@ -1,7 +1,8 @@
 // Defines a cluster's configuration, and turns it into a topology of actors, threads and machines. This module has no side effects.
 
+export { type ClusterConfig, defaultClusterConfig } from './cluster-config.js'
+export { simulatedEnvironment } from './cluster-environment.js'
 export { type AddedController, controllerMachine } from './controllers.js'
-export { simulatedEnvironment } from './ground.js'
 export {
   type AddedNode,
   controlMachineName,
@@ -16,6 +17,5 @@ export {
   workerMachineName,
   zoneLabel
 } from './nodes.js'
-export type { ActorArgsByName, ChildSpec, ClusterTopology, MachineSpec } from './plan.js'
-export { buildTopology, clusterSupervisor, dashboard, isSharedCluster, rootSupervisor, supervisorSpec } from './plan.js'
-export { type ClusterConfig, defaultClusterConfig } from './shape.js'
+export type { ActorArgsByName, ChildSpec, ClusterTopology, MachineSpec } from './topology.js'
+export { buildTopology, clusterSupervisor, dashboard, isSharedCluster, rootSupervisor, supervisorSpec } from './topology.js'

@@ -2,7 +2,7 @@
 // The number in a node's name determines its addresses, so they stay the same when other nodes are added or removed.
 
 import { memberName, memberOf } from '../kubernetes/names/index.js'
-import type { ClusterConfig } from './shape.js'
+import type { ClusterConfig } from './cluster-config.js'
 
 export interface AddedNode {
   readonly name: string

@@ -3,7 +3,7 @@
 // threads, because each thread takes about 13 MB and 60 ms to start. The actors that run containers never share a thread: a paused
 // machine must stop its containers' programs, which are not actors.
 
-import type { ClusterConfig } from './shape.js'
+import type { ClusterConfig } from './cluster-config.js'
 
 /** Users mostly inspect the first nodes and inject faults into them, so the other nodes never share a thread with these. */
 const firstNodes = 8

@@ -17,15 +17,15 @@ import {
   reject
 } from '../runtime/actor/index.js'
 import { getOwn } from '../runtime/std/index.js'
-import { ConditionWaiters, resumesMax } from './conditions.js'
+import { ConditionWaiters, resumesMax } from './condition-waiters.js'
 import { type ContextHost, UserContext } from './context.js'
 import { formatUserValue } from './globals.js'
-import { ModuleInstance } from './instance.js'
 import { actorNameOf, findActorSpec, handlerKey, type LoadedSystem, type UserActor } from './loaded-system.js'
-import { copyPlainData } from './plain.js'
+import { ModuleInstance } from './module-instance.js'
+import { copyPlainData } from './plain-data.js'
 import { rules } from './rules.js'
-import type { ActorReport } from './run.js'
-import { SavedStateJournal } from './saves.js'
+import type { ActorReport } from './run-events.js'
+import { SavedStateJournal } from './saved-state.js'
 
 type RuntimeContext = HandlerContext<any, string, any>
 

@@ -4,13 +4,13 @@
 import { type Flow, type FlowStep, type HandlerContext, isFlow, type Outcome, type Ref } from '../runtime/actor/index.js'
 import type { Context } from './entry-point/index.js'
 import { formatUserValue } from './globals.js'
-import type { ModuleInstance } from './instance.js'
 import type { LoadedSystem, UserActor } from './loaded-system.js'
-import { copyPlainData } from './plain.js'
+import type { ModuleInstance } from './module-instance.js'
+import { copyPlainData } from './plain-data.js'
 import { rules } from './rules.js'
-import type { ActorReport } from './run.js'
-import type { SavedStateJournal } from './saves.js'
-import { isUnchanged, toScalarFacts, type UserFacts } from './shown.js'
+import type { ActorReport } from './run-events.js'
+import type { SavedStateJournal } from './saved-state.js'
+import { isUnchanged, toScalarFacts, type UserFacts } from './user-facts.js'
 
 /** The members of an actor's incarnation that its context needs. */
 export interface ContextHost {

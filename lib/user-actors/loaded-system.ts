@@ -4,12 +4,12 @@
 
 import type { FaultName } from '../faults/index.js'
 import type { RestartPolicy } from '../runtime/actor/index.js'
-import type { CompiledModule } from './compiled.js'
+import type { CompiledModule } from './compiled-module.js'
 import type { System } from './entry-point/index.js'
+import { canonicalFaultName, faultNames, forMsMin, unsupportedFaultMessage } from './fault-schedule.js'
 import { formatUserValue } from './globals.js'
-import { type CallListener, ModuleInstance } from './instance.js'
-import { copyPlainData } from './plain.js'
-import { canonicalFaultName, faultNames, forMsMin, unsupportedFaultMessage } from './schedule.js'
+import { type CallListener, ModuleInstance } from './module-instance.js'
+import { copyPlainData } from './plain-data.js'
 
 /** An `Actor` of `kabuki/actors`, without its type parameters. */
 export interface UserActor {

@@ -4,8 +4,8 @@
 //
 // Guarantee: it returns the original case, or one that was tried and violates the same guarantee.
 
-import type { SimCase } from './case.js'
 import type { RunOptions } from './run.js'
+import type { SimCase } from './sim-case.js'
 import type { WorkloadName } from './workloads.js'
 
 /** The result of running one candidate case. */

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { renderOverview } from '../../bin/format/overview.js'
+import { renderOverview } from '../../bin/format/status-overview.js'
 import { addDataDirToCommands, kabukiCommand, quoteShellArg } from '../../lib/cluster/index.js'
 import type { ActorLine, ClusterStatusReport } from '../../lib/kubernetes/health/index.js'
 import { formatDuration, formatWrappedList, parseDuration, truncateToWidth, wrapText } from '../../lib/runtime/std/index.js'

@@ -19,9 +19,9 @@ t.test('the exit code reflects the verdict', async t => {
     ['register-new-old-inversion.jsonl', 1, /^violated: 4 operations[\s\S]*takes effect at one instant/],
     ['api-counter-good.jsonl', 0, /^passed: 3 operations\n$/],
     ['api-stale-read.jsonl', 1, /^violated: 3 operations\n\na read without a resourceVersion sees everything/],
-    ['lease-ends-before-its-time.jsonl', 1, /^violated: 7 operations[\s\S]*a lease lives for its time[\s\S]*\(4 lines, valid input/],
+    ['lease-expires-early.jsonl', 1, /^violated: 7 operations[\s\S]*a lease lives for its time[\s\S]*\(4 lines, valid input/],
     // Reaching the search limit takes half a minute, so this case runs only in `npm run test:long`.
-    ...(isLong ? ([['store-odd-puts-unknown.jsonl', 3, /^unknown: 101 operations[\s\S]*undecided: the search gave up/]] as const) : [])
+    ...(isLong ? ([['store-search-limit-unknown.jsonl', 3, /^unknown: 101 operations[\s\S]*undecided: the search gave up/]] as const) : [])
   ]
   for (const [file, code, expectedOutput] of cases) {
     const { status, stdout, stderr } = check([path.join(histories, file)])

@@ -18,13 +18,7 @@ function recordsOf(file: string): TraceRecord[] {
 }
 
 t.test('every kind of history converts to a trace with messages and a verdict', t => {
-  const kinds = [
-    'store-stale-read-paused',
-    'watch-back-in-time',
-    'register-new-old-inversion',
-    'api-stale-read',
-    'lease-ends-before-its-time'
-  ]
+  const kinds = ['store-stale-read-paused', 'watch-back-in-time', 'register-new-old-inversion', 'api-stale-read', 'lease-expires-early']
   t.equal(kinds.filter(kind => readdirSync(histories).includes(`${kind}.jsonl`)).length, kinds.length)
   for (const kind of kinds) {
     const records = recordsOf(`${kind}.jsonl`)

@@ -2,8 +2,8 @@ import * as fs from 'node:fs'
 import * as net from 'node:net'
 import * as path from 'node:path'
 import t from 'tap'
-import { claimAddresses, nodeAddress, podCidr, serviceCidr } from '../../lib/cluster/addresses.js'
 import { canListen, claimFreePort, claimPort, freePort } from '../../lib/cluster/index.js'
+import { claimAddresses, nodeAddress, podCidr, serviceCidr } from '../../lib/cluster/loopback-ranges.js'
 import { AddressTable, addressTableBytes } from '../../lib/io/network/address-table.js'
 
 // Simulates a loopback interface, and tracks which addresses are in use.

@@ -3,7 +3,7 @@
 import t from 'tap'
 import { Chaos } from '../../lib/faults/threads/index.js'
 import { noFaults } from '../../lib/runtime/threads/index.js'
-import { ThreadRegistry } from '../../lib/runtime/threads/main/whereabouts.js'
+import { ThreadRegistry } from '../../lib/runtime/threads/main/thread-registry.js'
 
 /** Creates a cluster with one kubelet thread per node. `reads` counts how often a component's address is read. */
 function fakeCluster(nodes: number) {

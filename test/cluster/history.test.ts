@@ -1,7 +1,7 @@
 // Tests the size limits of a cluster's request history. A read returns either all matching entries or an error.
 
 import t from 'tap'
-import { RequestHistory } from '../../lib/cluster/control/history.js'
+import { RequestHistory } from '../../lib/cluster/control/request-history.js'
 import type { RecordedRequest } from '../../lib/kubernetes/apiserver/index.js'
 
 const newHistory = () => new RequestHistory({ plan: { machines: [] } } as never)

@@ -8,7 +8,7 @@ import {
   clockMovedReason,
   type JoinCandidate,
   parseClusterRecord
-} from '../../lib/cluster/members/record.js'
+} from '../../lib/cluster/members/cluster-record.js'
 
 const settings = { fixed: { '--service-cluster-ip-range': '10.96.0.0/16' }, agreed: { '--node-grace': '50s' } }
 const member = (number: number, overrides: Partial<ClusterMember> = {}): ClusterMember => ({

@@ -6,20 +6,20 @@
 // - `npm run compare -- REAL_KUBECONFIG OUR_KUBECONFIG` sends only the random objects, to running servers.
 //
 // `--count 3000`, `--seed 1`, `--kind Pod` and `--field REGEXP` control the generated input. Each difference is printed
-// once, with the real value first. The exit code is 1 if a difference is not in `known.ts`, and 2 if nothing could be
-// compared. To add a scenario, add an entry to a list in test/compare/stories.
+// once, with the real value first. The exit code is 1 if a difference is not in `known-differences.ts`, and 2 if nothing could be
+// compared. To add a scenario, add an entry to a list in test/compare/scenarios.
 
 import { parseArgs } from 'node:util'
-import { ClusterScenarioContext, prepareCluster } from './cluster-stage.js'
-import { compareRandomObjects, type RandomObjectOptions } from './drawn-objects.js'
-import { compareFields } from './fields/fields.js'
+import { ClusterScenarioContext, prepareCluster } from './cluster-scenario-context.js'
+import { ControlPlanes, requirePrograms } from './control-planes.js'
+import { compareFields } from './fields/compare-fields.js'
 import { fieldTrials, rolloutTrials } from './fields/plan.js'
 import type { Trial } from './fields/trial.js'
-import { ControlPlanes, requirePrograms } from './planes.js'
+import { compareRandomObjects, type RandomObjectOptions } from './random-objects.js'
 import { Report } from './report.js'
+import { type Scenario, ScenarioContext } from './scenario-context.js'
+import { controllerScenarios, requestScenarios } from './scenarios/index.js'
 import { onBoth, Server } from './server.js'
-import { type Scenario, ScenarioContext } from './stage.js'
-import { controllerScenarios, requestScenarios } from './stories/index.js'
 
 const options = {
   count: { type: 'string', default: '3000' },

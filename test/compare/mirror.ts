@@ -1,7 +1,7 @@
 // Watches the objects in each namespace of a cluster, and presents them under names that are the same on both clusters.
 
+import { collectionOf, kindByPlural } from './scenario-context.js'
 import type { Server } from './server.js'
-import { collectionOf, kindByPlural } from './stage.js'
 
 const mirrored = [
   ...['configmaps', 'controllerrevisions', 'cronjobs', 'daemonsets', 'deployments', 'endpoints', 'endpointslices', 'events', 'jobs'],

@@ -1,7 +1,7 @@
 // Collects the differences that were found, and prints each unknown one once.
 
 import { type Difference, differences, formatDifference, normalize } from './difference.js'
-import { type KnownDifference, knownDifferences } from './known.js'
+import { type KnownDifference, knownDifferences } from './known-differences.js'
 import type { Pair } from './server.js'
 
 const lineCharsMax = 900

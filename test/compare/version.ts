@@ -2,7 +2,7 @@
 
 import { readApiTable } from '../../build/schemas/api-table.js'
 import { buildModels } from '../../build/schemas/models.js'
-import { servedKinds } from '../../build/schemas/served.js'
+import { servedKinds } from '../../build/schemas/served-kinds.js'
 import { defaultVersion, parseVersion, versionVariable } from '../../lib/kubernetes/gates/index.js'
 
 export const version = parseVersion(process.env[versionVariable] || defaultVersion)

@@ -3,7 +3,7 @@
 import { accessSync, constants } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { type Browser, chromium, type Page } from 'playwright-core'
-import { playgroundSite, serveSite } from '../../bin/commands/playground/page-folder.js'
+import { playgroundSite, serveSite } from '../../bin/commands/playground/static-site.js'
 import { skipUnlessLong } from '../long.js'
 
 const names = ['chromium', 'chromium-browser', 'google-chrome']

@@ -7,7 +7,7 @@ import { Playground } from '../../lib/dashboard/playground/index.js'
 import { compileMessageFilter, describeMessage, findCreatingRequest, topics } from '../../lib/dashboard/views/index.js'
 import { formatTraceLine, traceVersion } from '../../lib/runtime/trace/index.js'
 import { openTrace, unlessChromium } from './browser.js'
-import { playgroundActors, webManifest } from './playground/cast.js'
+import { playgroundActors, webManifest } from './playground/fixture-cluster.js'
 
 const timeout = 60_000
 const second = 1_000_000

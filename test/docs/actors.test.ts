@@ -11,8 +11,8 @@ import { kubectlPath } from '../../build/kubectl-layer.js'
 import { openChromium, unlessChromium } from '../dashboard/browser.js'
 import { kubectlEnv, portStart } from '../e2e/cluster.js'
 import { skipUnlessLong } from '../long.js'
-import { parsePage } from './page.js'
-import { matchOutput } from './sighting.js'
+import { matchOutput } from './match-output.js'
+import { parsePage } from './parse-page.js'
 
 const long = { skip: skipUnlessLong, timeout: 1_200_000 }
 const commandMsMax = 600_000

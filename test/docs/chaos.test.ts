@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { skipUnlessLong } from '../long.js'
 import { runGuide } from './guide.js'
-import { parsePage } from './page.js'
+import { parsePage } from './parse-page.js'
 
 const guide = 'docs/guides/chaos-test-a-service.md'
 

@@ -3,8 +3,8 @@
 import { readFileSync } from 'node:fs'
 import type { Test } from 'tap'
 import { quoteShellArg } from '../../lib/cluster/index.js'
-import { parsePage } from './page.js'
-import { runCommandBlocks } from './terminal.js'
+import { parsePage } from './parse-page.js'
+import { runCommandBlocks } from './run-commands.js'
 
 export function runGuide(t: Test, name: string): Promise<void> {
   const install = { line: 0, lines: [`mkdir node_modules && ln -s ${quoteShellArg(process.cwd())} node_modules/kabuki`], shown: [] }

@@ -1,6 +1,6 @@
 // Checks that every command and playground link in docs/lessons runs, and produces the output that the lesson shows.
 //
-// Every number in a lesson must come from its run or from the code, or be marked as not measured (`page.ts`). Timings
+// Every number in a lesson must come from its run or from the code, or be marked as not measured (`parse-page.ts`). Timings
 // shift whenever an actor's messages change, which fails this test.
 //
 // `KABUKI_RECORD=1` updates the lessons, including numbers in their prose. Review the diff, because the prose may draw
@@ -10,11 +10,11 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { isLong } from '../long.js'
-import { evaluateSource, findUnsourcedValues, parsePage } from './page.js'
-import { updatePage } from './record.js'
-import { playgroundOutput } from './run.js'
-import { hashToken, matchOutput } from './sighting.js'
-import { runCommandBlocks } from './terminal.js'
+import { hashToken, matchOutput } from './match-output.js'
+import { evaluateSource, findUnsourcedValues, parsePage } from './parse-page.js'
+import { playgroundOutput } from './playground-output.js'
+import { runCommandBlocks } from './run-commands.js'
+import { updatePage } from './update-page.js'
 
 const folder = 'docs/lessons'
 const views = 'lib/dashboard/web/views'

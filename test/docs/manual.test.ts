@@ -7,7 +7,7 @@ import { readMarkdownPages } from './links.js'
 
 const pages = readMarkdownPages(process.cwd()).filter(({ path }) => path !== 'CHANGELOG.md')
 const docs = pages.filter(({ path }) => path.startsWith('docs/'))
-const generated = ['docs/reference/commands.md', 'docs/contributing/zoo.md']
+const generated = ['docs/reference/commands.md', 'docs/contributing/mutation-tests.md']
 const countWords = ({ text }): number => text.match(/\S+/g).length
 
 t.test('the guides and the manual stay within their word limits', async t => {

@@ -9,7 +9,7 @@ import { versionVariable } from '../../lib/kubernetes/gates/index.js'
 import { RunningCluster } from '../../lib/testing/start-cluster.js'
 import { defaultClusterConfig } from '../../lib/topology/index.js'
 import { effectsTable } from '../faults/effects/outcomes.js'
-import { renderMutationTestsPage } from '../mutation/table.js'
+import { renderMutationTestsPage } from '../mutation/docs-page.js'
 import { commandsPage } from './commands.js'
 
 const read = (path: string): string => readFileSync(path, 'utf8')
@@ -42,9 +42,9 @@ t.test('docs/reference/commands.md matches the command definitions', async t => 
     t.ok(page.includes(`| \`${flag} `), `the lazily loaded or hidden flag ${flag} is documented`)
 })
 
-t.test('docs/contributing/zoo.md lists the planted bugs', async t => {
-  if (process.env.KABUKI_RECORD === '1') writeFileSync('docs/contributing/zoo.md', renderMutationTestsPage())
-  t.equal(read('docs/contributing/zoo.md'), renderMutationTestsPage(), 'the page is up to date; `npm run docs` regenerates it')
+t.test('docs/contributing/mutation-tests.md lists the planted bugs', async t => {
+  if (process.env.KABUKI_RECORD === '1') writeFileSync('docs/contributing/mutation-tests.md', renderMutationTestsPage())
+  t.equal(read('docs/contributing/mutation-tests.md'), renderMutationTestsPage(), 'the page is up to date; `npm run docs` regenerates it')
 })
 
 t.test('docs/reference/faults.md shows the observed effects of faults', async t => {

@@ -10,10 +10,10 @@ import * as net from 'node:net'
 import * as path from 'node:path'
 import t from 'tap'
 import { Lab, type Machine, rerunInOwnNetwork } from '../../build/lab/index.js'
-import { unauthenticatedLimits } from '../../lib/io/http/node/strangers.js'
+import { unauthenticatedLimits } from '../../lib/io/http/node/unauthenticated-connections.js'
 import { skipUnlessLong } from '../long.js'
 import { command, run, until } from './cluster.js'
-import { isReady, pod, service } from './real-nodes/site.js'
+import { isReady, pod, service } from './real-nodes/lab-cluster.js'
 
 const skipReason = skipUnlessLong || Lab.unavailableReason(['etcd', 'kubectl', 'curl', 'setpriv', 'ss'])
 if (skipReason !== undefined) {

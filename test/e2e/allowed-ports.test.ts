@@ -9,8 +9,8 @@ import t, { type Test } from 'tap'
 import { startCluster } from '../../lib/index.js'
 import { skipUnlessLong } from '../long.js'
 import { TestCluster, until } from './cluster.js'
+import { containerSkipReason } from './containers/host-requirements.js'
 import { startRegistry } from './containers/registry.js'
-import { containerSkipReason } from './containers/system.js'
 
 if (skipUnlessLong) {
   t.plan(0, skipUnlessLong)

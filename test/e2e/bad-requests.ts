@@ -1,6 +1,6 @@
 // Invalid API requests, each with its expected error response.
 
-import type { RawRequest } from './requests.js'
+import type { RawRequest } from './raw-requests.js'
 
 export const json = { 'content-type': 'application/json' }
 const yaml = { 'content-type': 'application/yaml' }

@@ -9,7 +9,7 @@ import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-layer.js'
 import { skipUnlessLong } from '../long.js'
 import { command, runNode, TestCluster } from './cluster.js'
-import { containerSkipReason } from './containers/system.js'
+import { containerSkipReason } from './containers/host-requirements.js'
 
 t.test(
   'a client without a timeout hangs in a partition, but not in a cut',

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os'
 import t from 'tap'
 import { skipUnlessLong } from '../long.js'
 import { TestCluster, until } from './cluster.js'
+import { containerSkipReason, findUserWithSubuids } from './containers/host-requirements.js'
 import { startRegistry } from './containers/registry.js'
-import { containerSkipReason, findUserWithSubuids } from './containers/system.js'
 
 const skipReason = skipUnlessLong || containerSkipReason()
 if (skipReason) {

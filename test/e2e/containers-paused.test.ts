@@ -7,8 +7,8 @@ import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
 import { skipUnlessLong } from '../long.js'
 import { command, runNode, TestCluster, until } from './cluster.js'
+import { containerSkipReason } from './containers/host-requirements.js'
 import { startRegistry } from './containers/registry.js'
-import { containerSkipReason } from './containers/system.js'
 
 const examples = fileURLToPath(new URL('../../../examples/own-images', import.meta.url))
 const agnhost = 'registry.k8s.io/e2e-test-images/agnhost:2.53'

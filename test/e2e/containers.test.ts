@@ -7,8 +7,8 @@ import * as path from 'node:path'
 import t from 'tap'
 import { isLong, skipUnlessLong } from '../long.js'
 import { TestCluster, until } from './cluster.js'
+import { containerSkipReason, findUserWithSubuids } from './containers/host-requirements.js'
 import { startRegistry } from './containers/registry.js'
-import { containerSkipReason, findUserWithSubuids } from './containers/system.js'
 
 const skipReason = containerSkipReason()
 if (skipReason !== undefined) {

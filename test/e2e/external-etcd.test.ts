@@ -13,9 +13,9 @@ import { ensurePki } from '../../lib/cluster/pki/pki.js'
 import { skipUnlessLong } from '../long.js'
 import { findEtcd, RealEtcd } from '../store/storage/real-etcd.js'
 import { command, portStart, runNode, TestCluster, until } from './cluster.js'
-import { assertGearResourceIntact, createGearResource } from './gears.js'
-import { testSeveralMembers, testSingleMember } from './members.js'
-import { connectHttp2, requestOverHttp2 } from './requests.js'
+import { assertGearResourceIntact, createGearResource } from './gear-custom-resource.js'
+import { connectHttp2, requestOverHttp2 } from './raw-requests.js'
+import { testSeveralMembers, testSingleMember } from './shared-etcd-members.js'
 
 const etcdBinary = findEtcd()
 const timeoutMs = 600_000

@@ -4,12 +4,12 @@ import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import t from 'tap'
 import { runtimeNames } from '../../lib/faults/index.js'
-import { runFaultMatrix } from '../faults/effects/cells.js'
+import { runFaultMatrix } from '../faults/effects/fault-matrix.js'
 import { ThreadsBackend } from '../faults/effects/threads-backend.js'
 import { skipUnlessLong } from '../long.js'
 import { portStart } from './cluster.js'
+import { containerSkipReason } from './containers/host-requirements.js'
 import { startRegistry } from './containers/registry.js'
-import { containerSkipReason } from './containers/system.js'
 
 const cache = fs.mkdtempSync(`${tmpdir()}/kabuki-cache-`)
 process.env.XDG_CACHE_HOME = cache

@@ -8,12 +8,12 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { Script } from 'node:vm'
 import t from 'tap'
-import { cacheName } from '../../build/bundles/loader.js'
+import { cacheName } from '../../build/bundles/code-cache-loader.js'
 import { kubectlPath } from '../../build/kubectl-layer.js'
 import { deadLinks, existsIn, readMarkdownPages } from '../docs/links.js'
 import { skipUnlessLong } from '../long.js'
 import { kubectlEnv } from './cluster.js'
-import { installNodeJsRelease, listNodeJsReleases } from './other-nodes.js'
+import { installNodeJsRelease, listNodeJsReleases } from './nodejs-releases.js'
 
 const checkout = fileURLToPath(new URL('../../../', import.meta.url))
 const folder = mkdtempSync(path.join(tmpdir(), 'a package of kabuki '))

@@ -12,8 +12,8 @@ import { forwardQuery } from '../../lib/io/dns/node/forwarding.js'
 import { AddressTable, addressTableBytes } from '../../lib/io/network/index.js'
 import { type NatRule, type NatTarget, noFirewall } from '../../lib/io/sockets/index.js'
 import type { LinkCondition } from '../../lib/runtime/actor/index.js'
-import { peer as own } from './containers/peer.js'
-import { containerSkipReason } from './containers/system.js'
+import { containerSkipReason } from './containers/host-requirements.js'
+import { peer as own } from './containers/network-peer.js'
 
 if (process.argv[2] !== 'inside') {
   const skipReason = containerSkipReason()
@@ -26,7 +26,7 @@ const [successTimeoutMs, silenceTimeoutMs] = [20_000, 300]
 const sh = (lines: string, input = ''): string => execFileSync('sh', ['-ec', lines], { input, encoding: 'utf8', stdio: 'pipe' })
 
 async function startPeer(): Promise<typeof own & { readonly pid: number }> {
-  const program = fileURLToPath(new URL('./containers/peer.js', import.meta.url))
+  const program = fileURLToPath(new URL('./containers/network-peer.js', import.meta.url))
   const child = spawn('unshare', ['--net', process.execPath, program, 'serve'], { stdio: ['ignore', 'ignore', 'inherit', 'ipc'] })
   t.teardown(() => void child.kill('SIGKILL'))
   await once(child, 'message')

@@ -4,8 +4,8 @@
 import t, { type Test } from 'tap'
 import { Lab, nodeImage } from '../../build/lab/index.js'
 import { skipUnlessLong } from '../long.js'
-import { LabCluster, onStandIn, pod, service } from './real-nodes/site.js'
-import { testLogs } from './real-nodes/way-in.js'
+import { LabCluster, onStandIn, pod, service } from './real-nodes/lab-cluster.js'
+import { testLogs } from './real-nodes/pod-access.js'
 
 const skipReason =
   skipUnlessLong || (Lab.unavailableReason(['kubeadm', 'kubectl', 'kube-proxy', 'curl', 'nft', 'sysctl']) ?? Lab.nodeUnavailableReason())

@@ -7,11 +7,11 @@
 import t, { type Test } from 'tap'
 import { Lab, rerunInOwnNetwork } from '../../build/lab/index.js'
 import { skipUnlessLong } from '../long.js'
-import { testBadCredentials } from './real-nodes/refusals.js'
-import { testApiserverCallsToPod } from './real-nodes/servers.js'
-import { isReady, LabCluster, pod, port } from './real-nodes/site.js'
+import { testApiserverCallsToPod } from './real-nodes/apiserver-to-pod.js'
+import { testBadCredentials } from './real-nodes/bad-credentials.js'
+import { isReady, LabCluster, pod, port } from './real-nodes/lab-cluster.js'
+import { testExec, testLogs, testPortForward, testTop } from './real-nodes/pod-access.js'
 import { repeatCommand, testServices, testTrafficWithStandIns, waitUntilServedBy } from './real-nodes/traffic.js'
-import { testExec, testLogs, testPortForward, testTop } from './real-nodes/way-in.js'
 
 const programs = ['kubeadm', 'kubectl', 'kube-proxy', 'kube-scheduler', 'kube-controller-manager', 'curl', 'openssl', 'script', 'ss']
 const skipReason = skipUnlessLong || (Lab.unavailableReason(programs) ?? Lab.nodeUnavailableReason())

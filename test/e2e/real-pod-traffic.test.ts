@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os'
 import t from 'tap'
 import { skipUnlessLong } from '../long.js'
 import { command, runNode, TestCluster, until } from './cluster.js'
+import { containerSkipReason } from './containers/host-requirements.js'
 import { startRegistry } from './containers/registry.js'
-import { containerSkipReason } from './containers/system.js'
 
 const skipReason = skipUnlessLong || containerSkipReason()
 if (skipReason !== undefined) {

@@ -6,8 +6,8 @@ import * as path from 'node:path'
 import t from 'tap'
 import { skipUnlessLong } from '../long.js'
 import { TestCluster, until } from './cluster.js'
+import { containerSkipReason } from './containers/host-requirements.js'
 import { startRegistry } from './containers/registry.js'
-import { containerSkipReason } from './containers/system.js'
 
 const skip = skipUnlessLong || containerSkipReason()
 if (skip !== undefined) {

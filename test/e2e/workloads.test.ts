@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { TestCluster } from './cluster.js'
-import { csiDriverArgs } from './workloads/driven-volumes.js'
-import { featureGateArgs } from './workloads/features.js'
-import { encryptionAndAuditArgs } from './workloads/guarding.js'
+import { csiDriverArgs } from './workloads/csi-volumes.js'
+import { encryptionAndAuditArgs } from './workloads/encryption-and-audit.js'
+import { featureGateArgs } from './workloads/feature-gates.js'
 import { scenarios } from './workloads/index.js'
-import { schedulerArgs } from './workloads/places.js'
+import { schedulerArgs } from './workloads/scheduling.js'
 
 /**
  * The number of scenarios that run at once. When CPUs are scarce, a higher number does not finish sooner and only

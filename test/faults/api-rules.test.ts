@@ -1,7 +1,7 @@
 // Tests that the API keeps its guarantees and the simulated cluster converges while every kind of API fault rule affects its clients.
 
 import t from 'tap'
-import { find } from '../../actors/roster.js'
+import { find } from '../../actors/catalog.js'
 import { supervisorOf } from '../../actors/supervisor.js'
 import { apiserversOf, RuleCounter, ruleCounterAddress } from '../../lib/faults/index.js'
 import type { ApiRule } from '../../lib/kubernetes/apiserver/index.js'

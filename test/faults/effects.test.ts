@@ -3,8 +3,8 @@
 import t from 'tap'
 import { catalogue } from '../../lib/faults/index.js'
 import { isLong } from '../long.js'
-import { runFaultMatrix } from './effects/cells.js'
 import { variants } from './effects/expectations.js'
+import { runFaultMatrix } from './effects/fault-matrix.js'
 import { simulatorBackend } from './effects/simulator-backend.js'
 
 t.test('every fault of the catalogue has expectations', async t => {

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { emptyConditions } from '../../lib/faults/index.js'
-import { RecordingHost, runSync, topology } from './cluster.js'
+import { RecordingHost, runSync, topology } from './fake-cluster.js'
 
 const cutsOf = ({ conditions: { links } }: RecordingHost): string[] => Object.keys(links).filter(linkKey => links[linkKey].cut === true)
 

@@ -3,7 +3,7 @@
 import t from 'tap'
 import { emptyConditions, routeBetween } from '../../lib/faults/index.js'
 import { outside } from '../../lib/runtime/actor/index.js'
-import { RecordingHost, topology } from './cluster.js'
+import { RecordingHost, topology } from './fake-cluster.js'
 
 const [web0, web1, db] = topology.pods
 const later = { ...web0, name: 'web-2', node: 'worker-2' }

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import type { ComponentInfo, PodInfo } from '../../lib/faults/index.js'
-import { RecordingHost, topology } from './cluster.js'
+import { RecordingHost, topology } from './fake-cluster.js'
 
 function withPod(change: Partial<PodInfo>): RecordingHost {
   const host = new RecordingHost()

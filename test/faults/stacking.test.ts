@@ -105,7 +105,7 @@ t.test('overlapping faults have the effects that the model predicts, in the simu
 })
 
 t.test('overlapping faults have the effects that the model predicts, on threads', { timeout: 3_600_000 }, async t => {
-  const bundled = await bundle('../../faults/stacking/roster.js')
+  const bundled = await bundle('../../faults/stacking/actor-catalog.js')
   for (const seed of seedsOf(isLong ? 20 : 1))
     t.strictSame(await runScenario(await threadsHost(bundled), seed, 40), [], `seed ${seed} matches the model`)
 })

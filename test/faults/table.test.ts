@@ -6,9 +6,9 @@ import { SimulatedCluster } from '../../lib/faults/sim/index.js'
 import type { ApiRef } from '../../lib/kubernetes/client/index.js'
 import type { PendingResult } from '../../lib/runtime/sim/index.js'
 import { clusterActors } from '../../lib/simulation/node/cluster-seed.js'
-import { components, members, neededMembers, nodes, noTarget, pods } from './table/aims.js'
-import { type ClusterUnderTest, clusterConfig } from './table/subject.js'
+import { type ClusterUnderTest, clusterConfig } from './table/cluster-under-test.js'
 import { rows, runTable } from './table/table.js'
+import { components, members, neededMembers, nodes, noTarget, pods } from './table/target-cases.js'
 
 const timeoutMs = 300
 

@@ -2,10 +2,10 @@
 
 import t from 'tap'
 import { catalogue, findFaultKind, type TargetType } from '../../lib/faults/index.js'
-import { resolveTargets } from '../../lib/faults/targets/aim.js'
-import { affectedNames } from '../../lib/faults/words.js'
+import { affectedNames } from '../../lib/faults/messages.js'
+import { resolveTargets } from '../../lib/faults/targets/resolve.js'
 import { matchesGlob } from '../../lib/runtime/std/index.js'
-import { topology } from './cluster.js'
+import { topology } from './fake-cluster.js'
 
 /** Resolves targets for a fault that, like a plain `kill`, only stays active if it has a duration. */
 const hitOf = (targetType: TargetType, targets: string[], options = {}, cluster = topology) =>

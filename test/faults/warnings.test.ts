@@ -1,7 +1,7 @@
 // Tests that a fault warns about the parts of its target that it cannot affect.
 
 import t from 'tap'
-import { RecordingHost, topology } from './cluster.js'
+import { RecordingHost, topology } from './fake-cluster.js'
 
 const [first, second] = topology.pods
 const withSecondPod = change => ({ pods: [first, { ...second, ...change }] })

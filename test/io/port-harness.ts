@@ -16,7 +16,7 @@ import {
   type Ref
 } from '../../lib/runtime/actor/index.js'
 import { seededRandom } from '../../lib/runtime/std/index.js'
-import { ClusterClock, clockBytes } from '../../lib/runtime/threads/clocks/clock.js'
+import { ClusterClock, clockBytes } from '../../lib/runtime/threads/clocks/cluster-clock.js'
 import { Journal, syncedBytes } from '../../lib/runtime/threads/disk/journal.js'
 import { type NetworkFaults, noFaults } from '../../lib/runtime/threads/links/network-faults.js'
 import type { PortLoader, PortServices } from '../../lib/runtime/threads/port-services.js'

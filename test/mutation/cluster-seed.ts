@@ -2,7 +2,7 @@
 
 import { runSeed as run } from '../../lib/simulation/node/cluster-seed.js'
 import type { ClusterRunConfig } from '../../lib/workloads/index.js'
-import type { RunnerResult } from './habitats.js'
+import type { RunnerResult } from './workloads.js'
 
 export const runSeed = (seed: number, plan: Partial<ClusterRunConfig>): RunnerResult =>
   run(seed, { workload: 'kubernetes', options: { plan: { defines: false, ...plan } } })

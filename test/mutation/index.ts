@@ -1,6 +1,6 @@
 // Lists all mutations. To add a group, create a file for it and add it to this list.
 
-import type { Mutation } from './animal.js'
+import type { Mutation } from './mutation.js'
 import { actorMutations } from './mutations/actor.js'
 import { apiMutations } from './mutations/api.js'
 import { authMutations } from './mutations/auth.js'

@@ -1,7 +1,7 @@
 // Runs one seed of the Raft fuzzer. The message of a failed assertion is reported as the violated guarantee.
 
-import { checkConvergence, fuzzRaft, type RaftFuzzOptions } from '../store/raft/storm.js'
-import type { RunnerResult } from './habitats.js'
+import { checkConvergence, fuzzRaft, type RaftFuzzOptions } from '../store/raft/fuzzer.js'
+import type { RunnerResult } from './workloads.js'
 
 export function runSeed(seed: number, plan?: RaftFuzzOptions): RunnerResult {
   try {

@@ -2,8 +2,8 @@
 // otherwise picks the workload by seed.
 
 import type { StoreRunConfig, WorkloadName } from '../../lib/workloads/index.js'
-import type { RunnerResult } from './habitats.js'
-import { runStoreWorkload } from './on-store.js'
+import { runStoreWorkload } from './store-runner.js'
+import type { RunnerResult } from './workloads.js'
 
 const workloads: readonly WorkloadName[] = ['kv', 'txn', 'watch']
 

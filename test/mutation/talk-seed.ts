@@ -4,7 +4,7 @@
 import { storePorts } from '../../lib/io/simulated/index.js'
 import { type Actor, ask, type Context, type Flow, type Ref, sleep } from '../../lib/runtime/actor/index.js'
 import { Nemesis, type NemesisFaultKind, World } from '../../lib/runtime/sim/index.js'
-import type { RunnerResult } from './habitats.js'
+import type { RunnerResult } from './workloads.js'
 
 export interface RequestReplyPlan {
   readonly forMs: number

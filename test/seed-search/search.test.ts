@@ -8,7 +8,7 @@ import { coverageTables } from '../../bin/commands/sim/summary.js'
 import { type BatchResult, formatRareEvent, type SeedBatch, searchWorkloads } from '../../lib/seed-search/search.js'
 import { type RunOptions, replayCommandOf, type WorkloadName, workloads } from '../../lib/workloads/index.js'
 import { isLong } from '../long.js'
-import { inlineRunner } from './here.js'
+import { inlineRunner } from './inline-runner.js'
 
 const seedsCount = Number(process.env.KABUKI_SIM_SEEDS ?? (isLong ? 96 : 10))
 const firstSeed = 1000

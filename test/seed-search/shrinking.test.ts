@@ -4,9 +4,9 @@ import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { apiGuarantees, checkHistory, decodeHistory } from '../../lib/checkers/index.js'
 import { writeFailureFiles } from '../../lib/seed-search/failure-files.js'
-import { shrinkWorkloadFailure } from '../../lib/seed-search/shrinking.js'
+import { shrinkWorkloadFailure } from '../../lib/seed-search/shrink-runner.js'
 import { isFailing, replayCommandOf, type SeedResponse } from '../../lib/workloads/index.js'
-import { inlineRunner } from './here.js'
+import { inlineRunner } from './inline-runner.js'
 
 const module = new URL('./flawed-seed.js', import.meta.url).href
 const workload = 'kv'

@@ -1,6 +1,6 @@
 // Runs every test file that has neither a suite nor its own process, so that no file is left out.
 
-import { runSuite } from './shelf.js'
+import { runSuite } from './suite.js'
 
 await runSuite([''], {
   without: [

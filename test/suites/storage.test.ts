@@ -1,3 +1,3 @@
-import { runSuite } from './shelf.js'
+import { runSuite } from './suite.js'
 
 await runSuite(['store/storage/'])

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { excerptLog } from '../../lib/explore/runner/explore-error.js'
 import { explore } from '../../lib/explore/runner/index.js'
-import { readWorkload } from '../../lib/explore/runner/steps.js'
+import { readWorkload } from '../../lib/explore/runner/read-workload.js'
 
 const object = (kind: string, name: string, more = {}) => ({ apiVersion: 'v1', kind, metadata: { name, ...more } })
 const text = (...objects: object[]): string => objects.map(item => JSON.stringify(item)).join('\n---\n')

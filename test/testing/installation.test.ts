@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { webhooksOf } from '../../lib/testing/run/install.js'
-import { type InstallOptions, kindAndName, readInstallation } from '../../lib/testing/run/installation.js'
+import { type InstallOptions, kindAndName, readInstallation } from '../../lib/testing/run/read-installation.js'
 
 const documents = (...objects: readonly object[]): string => objects.map(object => JSON.stringify(object)).join('\n---\n')
 const object = (kind: string, name: string, namespace?: string, more = {}) => ({

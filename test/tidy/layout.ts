@@ -87,7 +87,7 @@ const nodeImplementations: Record<string, Folder> = {
   ...nodePort('trace'),
   ...nodePort('sockets', 'network'),
   ...nodePort('dns', 'network sockets sockets/node'),
-  ...nodePort('http', 'network sockets namespace/node', ['ws'], 'parts body-queue idle-gc exchange upgrade-offer http2 streams'),
+  ...nodePort('http', 'network sockets namespace/node', ['ws'], 'chunked-bytes body-queue idle-gc exchange upgrade-offer http2 streams'),
   ...nodePort('grpc', 'network'),
   'lib/io/grpc/client': { imports: [...base, 'lib/io/grpc'], node: true },
   ...nodePort('grpc-client', 'grpc grpc/client network'),
@@ -113,7 +113,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [...base, 'lib/runtime/trace'],
     packages: ['comlink', 'msgpackr', 'nanoid', 'piscina'],
     node: true,
-    parts: 'clocks disk directory links trace preloads remote-calls main'.split(' '),
+    parts: 'clocks disk control-protocol links trace preloads remote-calls main'.split(' '),
     partsShareTypes: true
   },
 
@@ -158,7 +158,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     parts: [
       ...['context', 'resources', 'storage', 'remote', 'authentication', 'request', 'authorization', 'audit', 'flowcontrol', 'aggregation'],
       ...['crd', 'apply', 'real-nodes', 'admission', 'verbs', 'subresources', 'virtual', 'monitoring', 'discovery', 'bootstrap', 'filters'],
-      ...['faults', 'options', 'assembly']
+      ...['faults', 'options', 'components']
     ]
   },
   'lib/kubernetes/scheduler': {
@@ -177,7 +177,7 @@ export const layout: Readonly<Record<string, Folder>> = {
         'runtime',
         'container-view',
         'crash-back-off',
-        'plan',
+        'pod-plan',
         'pod-faults',
         'pod-host',
         'status',
@@ -475,7 +475,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'actors'
     ],
     parts:
-      'command-line modules claim addresses free-port data-dir added-controllers added-images stored-cluster ground pki cluster-options members start api faults control objects backup'.split(
+      'command-line bundle-urls socket-lock loopback-ranges free-port data-dir added-controllers added-images stored-cluster host-resources pki cluster-options members start api-requests faults control objects backup'.split(
         ' '
       ),
     partsShareTypes: true, // The handlers of the control socket import the types that they need from any part.
@@ -581,7 +581,7 @@ export const layout: Readonly<Record<string, Folder>> = {
  */
 export const otherEntryPoints: Readonly<Record<string, { readonly files: readonly string[]; readonly reason: string }>> = {
   actors: {
-    files: ['roster', 'supervisor'],
+    files: ['catalog', 'supervisor'],
     reason: 'actors are loaded by name through the actor catalog, and a user’s system needs only the supervisor'
   },
   'lib/runtime/threads': {
@@ -600,7 +600,7 @@ export const otherEntryPoints: Readonly<Record<string, { readonly files: readonl
   'lib/dashboard/web': { files: [], reason: 'the dashboard is bundled for browsers and never imported' },
   'lib/simulation/web': { files: [], reason: 'workers are bundled for browsers and never imported' },
   build: {
-    files: ['debian', 'images/registry', 'kubectl-layer', 'lab/index'],
+    files: ['debian-packages', 'images/registry', 'kubectl-layer', 'lab/index'],
     reason: 'benchmarks use the same programs, images and machines as tests'
   },
   examples: { files: [], reason: 'examples are never imported' },
@@ -643,7 +643,7 @@ export const bannedExceptions: readonly Exception[] = [
     words: ['Date', 'globalThis'],
     reason: 'it creates the replacements for these globals in a user’s code'
   },
-  { file: 'actors/roster.ts', words: ['async', 'await', 'Promise'], reason: 'it loads modules with import(), before any actor runs' },
+  { file: 'actors/catalog.ts', words: ['async', 'await', 'Promise'], reason: 'it loads modules with import(), before any actor runs' },
   {
     file: 'lib/kubernetes/object/time-zone.ts',
     words: ['Intl'],

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { bugs } from '../../bench/protocols/index.js'
 import { isLong } from '../long.js'
-import { loadSource, simulateSeed } from './systems.js'
+import { loadSource, simulateSeed } from './fixture-systems.js'
 
 const correctVersionSeeds = isLong ? 200 : 3
 

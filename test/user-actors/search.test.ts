@@ -7,11 +7,11 @@ import t from 'tap'
 import { supervisorOf } from '../../actors/supervisor.js'
 import { loadSystem } from '../../lib/user-actors/index.js'
 import { compile, importCompiled } from '../../lib/user-actors/node/index.js'
+import { AbstractStates } from '../../lib/user-actors/search/abstract-states.js'
 import { computeSearchBounds, createPlanRunner, SearchPlanner } from '../../lib/user-actors/search/index.js'
-import { AbstractStates } from '../../lib/user-actors/search/states.js'
 import { command, runNode } from '../e2e/cluster.js'
 import { skipUnlessLong } from '../long.js'
-import { actorsImport, writeSystemFile } from './systems.js'
+import { actorsImport, writeSystemFile } from './fixture-systems.js'
 
 const raft = loadSystem(await importCompiled(compile('examples/actors/raft-fixed.ts')))
 const timeout = 600_000

@@ -4,7 +4,7 @@ import t from 'tap'
 import { supervisorOf } from '../../actors/supervisor.js'
 import { formatLink, type PlaygroundLink, readLink, SystemPlayground } from '../../lib/dashboard/playground/index.js'
 import { formatSteps, parseSteps, validateSteps } from '../../lib/user-actors/steps/index.js'
-import { actorsImport, loadSource, registerSource, simulateSeed } from './systems.js'
+import { actorsImport, loadSource, registerSource, simulateSeed } from './fixture-systems.js'
 
 /** In each of two rounds, `a` sends to `b`, saves, and sends to `c`. Each actor logs what it receives or recovers. */
 const rounds = `${actorsImport}

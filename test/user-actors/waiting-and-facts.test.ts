@@ -5,7 +5,7 @@ import { catalogUrl } from '../../lib/cluster/index.js'
 import { loadSystem } from '../../lib/user-actors/index.js'
 import { compile, importCompiled } from '../../lib/user-actors/node/index.js'
 import { runOnThreads } from '../../lib/user-actors/threads/index.js'
-import { actorsImport, loadSource, simulateSeed, stripTempDir, writeSystemFile } from './systems.js'
+import { actorsImport, loadSource, simulateSeed, stripTempDir, writeSystemFile } from './fixture-systems.js'
 
 /** Builds a system with one actor at a/x, which runs `main`. `main` is on line 2. */
 const systemOf = (main: string, on = '', fields = ''): string => `${actorsImport}

@@ -9,7 +9,7 @@ import {
   liveOwnerGuarantee,
   replicaCountGuarantee
 } from '../../lib/workloads/cluster/invariants/index.js'
-import { checkQuotas, findPolicyProblems, type PolicyState, quotaGuarantee } from '../../lib/workloads/cluster/laws.js'
+import { checkQuotas, findPolicyProblems, type PolicyState, quotaGuarantee } from '../../lib/workloads/cluster/policy-objects.js'
 
 /**
  * Either the ReplicaSet with this UID requests a number of replicas ('asks'), or one of its pods starts running

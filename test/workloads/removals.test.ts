@@ -2,7 +2,7 @@
 // where the member that committed the removal was paused before it could announce it.
 
 import t from 'tap'
-import { RemovedMembers } from '../../lib/workloads/store/removals.js'
+import { RemovedMembers } from '../../lib/workloads/store/removed-members.js'
 
 const membershipLog = (address: string, fields: Record<string, string>) => ({ atUs: 0, address, event: 'membership changed', fields })
 

@@ -2,7 +2,7 @@
 
 import type { Fault, Injected } from '../../../lib/faults/index.js'
 import { wrapOnTerminal } from '../../output.js'
-import { callCluster, printResult } from '../call.js'
+import { callCluster, printResult } from '../control-client.js'
 import type { WaitOptions } from './wait.js'
 
 export async function chaos(fault: Fault, options: WaitOptions & { readonly wait?: boolean }): Promise<void> {

@@ -2,7 +2,7 @@
 
 import type { FaultList, FaultTopology } from '../../../lib/faults/index.js'
 import { renderFaults } from '../../format/faults.js'
-import { type CommandOptions, callCluster, printResult } from '../call.js'
+import { type CommandOptions, callCluster, printResult } from '../control-client.js'
 
 export async function list(options: CommandOptions): Promise<void> {
   const [faults, topology] = await Promise.all([

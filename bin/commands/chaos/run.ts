@@ -12,7 +12,7 @@ import { writeTrace } from '../../format/trace-file.js'
 import { Interruption } from '../../interruption.js'
 import { printError, write } from '../../output.js'
 import { Progress } from '../../progress.js'
-import type { CommandOptions } from '../call.js'
+import type { CommandOptions } from '../control-client.js'
 import { findOrStartTarget } from './target.js'
 
 export interface ChaosRunOptions extends CommandOptions {

@@ -5,12 +5,12 @@ import type { FirstWrite } from '../../../lib/cluster/index.js'
 import { lagMsMax } from '../../../lib/dashboard/stream/index.js'
 import { type FaultImpact, isSettled } from '../../../lib/dashboard/views/index.js'
 import type { Fault, FaultList, Injected } from '../../../lib/faults/index.js'
-import { FaultReportLines, faultReportJson, milestoneLines, verdictLines } from '../../format/story.js'
+import { FaultReportLines, faultReportJson, milestoneLines, verdictLines } from '../../format/fault-report.js'
 import { Interruption } from '../../interruption.js'
 import { wrapOnTerminal } from '../../output.js'
-import { type CommandOptions, callCluster, printResult } from '../call.js'
+import { type CommandOptions, callCluster, printResult } from '../control-client.js'
 import { requestDashboardUrls } from '../dashboard.js'
-import { StreamFollower } from './follower.js'
+import { StreamFollower } from './stream-follower.js'
 
 export interface WaitOptions extends CommandOptions {
   readonly timeout?: number

@@ -5,7 +5,7 @@ import type { ControllerChanged, NewController } from '../../../lib/cluster/inde
 import { validateController } from '../../../lib/user-actors/controller/index.js'
 import { ModuleInstance } from '../../../lib/user-actors/index.js'
 import { compile, importCompiled } from '../../../lib/user-actors/node/index.js'
-import { type CommandOptions, callCluster, printResult } from '../call.js'
+import { type CommandOptions, callCluster, printResult } from '../control-client.js'
 
 const timeoutMs = 120_000
 /** The control socket accepts requests of up to 1 MiB. */

@@ -13,8 +13,8 @@ import { ImageStore } from '../../../lib/containers/image-store/node/index.js'
 import { parseImage } from '../../../lib/containers/registry/index.js'
 import { formatTable } from '../../format/table.js'
 import { write, writeError } from '../../output.js'
-import { formatSize, runInUserNamespace } from './in-namespace.js'
 import { formatCommand, listPrograms, removeProgram } from './programs.js'
+import { formatSize, runInUserNamespace } from './user-namespace.js'
 
 interface ImageCommandOptions {
   readonly dataDir: string

@@ -33,5 +33,5 @@ export function define(image: Command): void {
     .action(async (images, options) => (await importCacheCommands()).remove(images, options))
   image
     .command('in-namespace <change>', { hidden: true })
-    .action(async change => (await import('./in-namespace.js')).applyCacheChange(JSON.parse(change)))
+    .action(async change => (await import('./user-namespace.js')).applyCacheChange(JSON.parse(change)))
 }

@@ -3,7 +3,7 @@
 import * as path from 'node:path'
 import { type ListedProgram, type NamedProgram, quoteShellArg } from '../../../lib/cluster/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../../lib/io/control/node/index.js'
-import { type CommandOptions, callCluster, printResult } from '../call.js'
+import { type CommandOptions, callCluster, printResult } from '../control-client.js'
 
 interface AddOptions extends CommandOptions, Omit<NamedProgram, 'name' | 'command'> {}
 

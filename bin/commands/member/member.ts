@@ -4,7 +4,7 @@ import * as fs from 'node:fs'
 import type { MemberRemoved } from '../../../lib/cluster/index.js'
 import type { MemberLine } from '../../../lib/kubernetes/health/index.js'
 import { formatTable } from '../../format/table.js'
-import { type CommandOptions, callCluster, printResult } from '../call.js'
+import { type CommandOptions, callCluster, printResult } from '../control-client.js'
 
 const timeoutMs = 60_000
 const removeTimeoutMs = 600_000 // A member may have thousands of nodes.

@@ -4,7 +4,7 @@ import { type Command, InvalidArgumentError } from 'commander'
 import type { MachineRoutes, NodeChanged, NodeOptions } from '../../../lib/cluster/index.js'
 import { isKabukiNodeName } from '../../../lib/kubernetes/names/index.js'
 import { dataDirOption, durationOption, durationParser, outputOption, timerMsMax } from '../../arguments.js'
-import type { CommandOptions } from '../call.js'
+import type { CommandOptions } from '../control-client.js'
 import type { DrainOptions } from './drain.js'
 
 type Labels = NonNullable<NodeOptions['labels']>
@@ -62,7 +62,7 @@ export function define(node: Command): void {
 }
 
 async function printRoutes(machine: string | undefined, options: CommandOptions): Promise<void> {
-  const { callCluster, printResult } = await import('../call.js')
+  const { callCluster, printResult } = await import('../control-client.js')
   const { machines, lines } = await callCluster<MachineRoutes>(options, 'routes', { machine })
   printResult(options, { machines }, lines.length === 0 ? '# no routes are needed yet' : lines.join('\n'))
 }
@@ -76,7 +76,7 @@ async function remove(name: string, options: DrainOptions, command: Command): Pr
 }
 
 async function requestChange(method: string, params: object, options: CommandOptions): Promise<void> {
-  const { callCluster, printResult } = await import('../call.js')
+  const { callCluster, printResult } = await import('../control-client.js')
   const changed = await callCluster<NodeChanged>(options, method, params, timeoutMs)
   printResult(options, changed, changed.done)
 }

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { DrainResult } from '../../../lib/cluster/index.js'
 import { formatDuration } from '../../../lib/runtime/std/index.js'
 import { Progress } from '../../progress.js'
-import { type CommandOptions, callCluster, printResult } from '../call.js'
+import { type CommandOptions, callCluster, printResult } from '../control-client.js'
 
 export interface DrainOptions extends CommandOptions {
   readonly timeout: number

@@ -4,7 +4,7 @@ import type { JoinCommand, JoinParams } from '../../../lib/cluster/index.js'
 import { addDataDirToCommands } from '../../../lib/cluster/index.js'
 import { standInLabel } from '../../../lib/kubernetes/names/index.js'
 import { withNpxPrefix, writeError } from '../../output.js'
-import { type CommandOptions, callCluster, printResult } from '../call.js'
+import { type CommandOptions, callCluster, printResult } from '../control-client.js'
 
 const timeoutMs = 120_000
 

@@ -2,10 +2,10 @@
 
 import { ObjectReader } from '../../../lib/chaos/runner/index.js'
 import type { ClusterStatus } from '../../../lib/kubernetes/health/index.js'
-import { renderOverview } from '../../format/overview.js'
 import { renderStatus } from '../../format/status.js'
-import { type CommandOptions, callCluster, printResult } from '../call.js'
-import { withProblems } from './judgement.js'
+import { renderOverview } from '../../format/status-overview.js'
+import { type CommandOptions, callCluster, printResult } from '../control-client.js'
+import { withProblems } from './problems.js'
 
 export async function status(options: CommandOptions & { readonly all?: boolean; readonly watch?: boolean }): Promise<void> {
   if (options.watch === true) return (await import('./watch.js')).watchStatus(options)

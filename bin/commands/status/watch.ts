@@ -7,11 +7,11 @@ import { clusterStoppingMessage } from '../../../lib/cluster/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../../lib/io/control/node/index.js'
 import type { ClusterStatus, ClusterStatusReport } from '../../../lib/kubernetes/health/index.js'
 import { toPrintable, truncateToWidth } from '../../../lib/runtime/std/index.js'
-import { changesBetween } from '../../format/changes.js'
-import { renderOverview } from '../../format/overview.js'
+import { changesBetween } from '../../format/status-changes.js'
+import { renderOverview } from '../../format/status-overview.js'
 import { write } from '../../output.js'
-import { type CommandOptions, callCluster } from '../call.js'
-import { withProblems } from './judgement.js'
+import { type CommandOptions, callCluster } from '../control-client.js'
+import { withProblems } from './problems.js'
 
 interface StatusPrinter {
   update(status: ClusterStatusReport, changes: readonly string[]): void

@@ -2,7 +2,7 @@
 
 import { kabukiCommand, restoreBackup, saveBackup } from '../../../lib/cluster/index.js'
 import { writeError } from '../../output.js'
-import { type CommandOptions, callCluster, printResult } from '../call.js'
+import { type CommandOptions, callCluster, printResult } from '../control-client.js'
 
 const volumesWarning = 'A backup contains PersistentVolumeClaim objects, but not the files in volumes.'
 

@@ -12,7 +12,7 @@ import {
   parseNewMembers,
   parseOddCount
 } from '../../arguments.js'
-import type { CommandOptions } from '../call.js'
+import type { CommandOptions } from '../control-client.js'
 
 const storeMembers = async (params: MembersParams, options: CommandOptions): Promise<void> =>
   (await import('./members.js')).storeMembers(params, options)

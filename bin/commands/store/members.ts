@@ -6,7 +6,7 @@ import { addDataDirToCommands } from '../../../lib/cluster/index.js'
 import type { Replacement, StoreMembers, StoreReplacement } from '../../../lib/store/member/index.js'
 import { formatTable } from '../../format/table.js'
 import { writeError } from '../../output.js'
-import { type CommandOptions, callCluster, printResult } from '../call.js'
+import { type CommandOptions, callCluster, printResult } from '../control-client.js'
 
 export interface ReplaceOptions extends CommandOptions {
   /** The names of the new members, or their count. The default is the number of voters being removed. */

@@ -35,7 +35,7 @@ export function define(up: Command): void {
       throw new Error(`unexpected argument ${program[0]}: to run a program, put it after --`)
     if (options.mount !== undefined) (await import('./options.js')).checkMountOptions(options)
     if (options.runtime === 'runc' && options.detach !== true && !isInnerProcess())
-      return (await import('./outer.js')).upInNamespaces(program)
+      return (await import('./runc-launcher.js')).upInNamespaces(program)
     const isPersistent = program.length === 0 || command.getOptionValueSource('dataDir') !== 'default'
     return (await import('./up.js')).up(isPersistent ? options : { ...options, ephemeral: true }, program)
   })

@@ -9,9 +9,9 @@ import { callControl, controlSocketPath } from '../../../lib/io/control/node/ind
 import { launchEnv, launchOptions } from '../../../lib/runtime/threads/index.js'
 import { Interruption } from '../../interruption.js'
 import { writeError } from '../../output.js'
-import { printResult } from '../call.js'
+import { printResult } from '../control-client.js'
+import { type ConnectionInfo, etcdAccessOf, formatConnectionInfo } from './connection-info.js'
 import type { UpOptions } from './options.js'
-import { type ConnectionInfo, etcdAccessOf, formatConnectionInfo } from './where.js'
 
 interface ReadyResponse {
   readonly kubernetesVersion: string

@@ -10,7 +10,7 @@ import { nodesMax } from '../../../lib/topology/index.js'
 import { settingFlags } from '../../settings/flags.js'
 import { readApiserverSettings } from '../../settings/settings.js'
 import { readTokenFile } from '../../settings/token-file.js'
-import type { CommandOptions } from '../call.js'
+import type { CommandOptions } from '../control-client.js'
 import { type ApiOptions, readApiOptions } from './api-options.js'
 import { type EtcdOptions, readEtcdOptions } from './etcd-options.js'
 import { parseModuleImages } from './module-images.js'
@@ -112,7 +112,7 @@ function flagsOf(options: UpOptions): Readonly<Record<string, readonly string[]>
 async function readSchedulerOptions({ schedulerConfig: file, schedulerPlugin: modules = [] }: UpOptions, clusterOptions: ClusterOptions) {
   const plugins = modules.length === 0 ? [] : await (await import('./scheduler-plugins.js')).loadSchedulerPlugins(modules)
   const configuration =
-    file === undefined ? undefined : (await import('./scheduler-file.js')).readSchedulerConfiguration(file, plugins, clusterOptions)
+    file === undefined ? undefined : (await import('./scheduler-config.js')).readSchedulerConfiguration(file, plugins, clusterOptions)
   return { schedulerPlugins: plugins, schedulerConfiguration: configuration }
 }
 

@@ -4,15 +4,15 @@ import * as path from 'node:path'
 import { Cluster } from '../../../lib/cluster/index.js'
 import { clusterPid, connectToOuterProcess, isInnerProcess, notifyReady } from '../../../lib/cluster/namespaces/index.js'
 import { wrapText } from '../../../lib/runtime/std/index.js'
-import { runUserProgramOrReport } from '../../guest.js'
 import { Interruption } from '../../interruption.js'
 import { printError, write, writeError } from '../../output.js'
+import { runUserProgramOrReport } from '../../user-program.js'
 import { printVersionHints } from '../../version-hints.js'
-import { printResult } from '../call.js'
+import { printResult } from '../control-client.js'
+import { type ConnectionInfo, etcdAccessOf, formatConnectionInfo } from './connection-info.js'
 import { detach } from './detach.js'
+import type { FaultReporter } from './fault-reporter.js'
 import { clusterOptionsOf, type UpOptions } from './options.js'
-import type { FaultReporter } from './storyteller.js'
-import { type ConnectionInfo, etcdAccessOf, formatConnectionInfo } from './where.js'
 
 export async function up(options: UpOptions, program: readonly string[] = []): Promise<void> {
   if (options.detach === true && program.length > 0) throw new Error(`--detach cannot run ${program[0]}: remove one of the two`)
@@ -56,7 +56,7 @@ export async function up(options: UpOptions, program: readonly string[] = []): P
 function reportFaults(cluster: Cluster, options: UpOptions): void {
   let reporter: Promise<FaultReporter> | undefined
   cluster.actions.onAdded = logged => {
-    reporter ??= import('./storyteller.js').then(module => new module.FaultReporter(cluster, text => printResult(options, {}, text)))
+    reporter ??= import('./fault-reporter.js').then(module => new module.FaultReporter(cluster, text => printResult(options, {}, text)))
     reporter.then(loaded => loaded.handleAction(logged)).catch(error => void (cluster.isStopping || printError(error)))
   }
 }

@@ -4,7 +4,7 @@ import { parseVersion } from '../../kubernetes/gates/index.js'
 import { type ConfigReader, isMap } from '../../kubernetes/object/index.js'
 import { type ClusterOption, type ClusterOptionName, clusterOptions } from './cluster-options.js'
 import { type Experiment, type ExperimentClusterConfig, ExperimentError, formatProblemAt } from './experiment.js'
-import { readDuration } from './values.js'
+import { readDuration } from './value-readers.js'
 
 const isText = (value: unknown): boolean => typeof value === 'string'
 const plainTypes = {

@@ -6,7 +6,7 @@ import { type ConfigReader, isMap, type JsonPath, parseJsonPath, parseLabelSelec
 import { firstNames } from '../../runtime/std/index.js'
 import type { TracedObject } from '../../runtime/trace/index.js'
 import type { Bounds } from './experiment.js'
-import { formatBounds, isBounded, isWithin, readBounds, readCount } from './values.js'
+import { formatBounds, isBounded, isWithin, readBounds, readCount } from './value-readers.js'
 
 /** Selects objects in kubectl's syntax, such as `pods` or `deployment/web`. */
 export interface ObjectSelection {

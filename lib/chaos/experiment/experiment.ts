@@ -15,7 +15,7 @@ export interface Experiment {
   readonly cluster: ExperimentClusterConfig | undefined
   /**
    * A note for the report. It is present if the experiment runs in an existing cluster although it specifies `cluster`
-   * (see `guest.ts`).
+   * (see `shared-cluster.ts`).
    */
   readonly sharedClusterNote?: string
   readonly manifests: readonly Manifest[]

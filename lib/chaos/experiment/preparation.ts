@@ -4,13 +4,13 @@
 import { type Fault, FaultError, type FaultTopology, faultKindOf, resolveTargets, topologyQueryFor } from '../../faults/index.js'
 import { healthOf } from '../../kubernetes/health/index.js'
 import { firstNames, formatDuration } from '../../runtime/std/index.js'
+import { describeApiError, type ExperimentApiClient } from './api-client.js'
 import { type ConditionResult, isHealthy, type ObjectSelection } from './condition.js'
+import type { ConditionObserver } from './condition-observer.js'
 import { type ActionStep, type Experiment, flattenSteps, type Manifest } from './experiment.js'
 import { awaitResult, type ExperimentHost, ExperimentRunError, type Task } from './host.js'
-import { describeApiError, type ExperimentApiClient } from './objects.js'
-import type { ConditionObserver } from './observer.js'
-import type { StepExecutor } from './performer.js'
 import type { ExperimentProber } from './prober.js'
+import type { StepExecutor } from './step-executor.js'
 import { pathInFault } from './step-reader.js'
 
 export interface ExperimentContext {

@@ -5,7 +5,7 @@ import { readSettings } from '../../kubernetes/yaml/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
 import { type Probe, parsePodProbe, parseServiceProbe, percentiles, probeIntervalMs, probeTimeoutMs } from '../probe/index.js'
 import type { Bounds, ProbeWithBounds } from './experiment.js'
-import { readBounds, readDuration, readPercentage, type ValueReader } from './values.js'
+import { readBounds, readDuration, readPercentage, type ValueReader } from './value-readers.js'
 
 const everyMsMin = 20
 /**

@@ -13,8 +13,8 @@ import {
 import type { ObjectSelection } from './condition.js'
 import type { ActionStep, ProbeWithBounds } from './experiment.js'
 import { type ApiCall, awaitResult, type ExperimentHost, sleep, type Task } from './host.js'
-import type { Disruption } from './performer.js'
-import { isBounded } from './values.js'
+import type { Disruption } from './step-executor.js'
+import { isBounded } from './value-readers.js'
 
 /** The ConfigMap that the `api/write` probe writes to. It is deleted at the end of the run. */
 export const probeObject: ObjectSelection = {

@@ -10,7 +10,7 @@ import { readCondition } from './condition.js'
 import { assertionsMax, type Experiment, type ExperimentAssertion, ExperimentError, probesMax, withinMsDefault } from './experiment.js'
 import { readProbeWithBounds } from './probe-reader.js'
 import { type FileLoader, StepReader } from './step-reader.js'
-import { readDuration, readMapList } from './values.js'
+import { readDuration, readMapList } from './value-readers.js'
 
 const problemsShownMax = 10
 

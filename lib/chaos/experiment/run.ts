@@ -8,8 +8,9 @@ import { healthOf } from '../../kubernetes/health/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
 import type { TracedObject } from '../../runtime/trace/index.js'
 import { callsMin } from '../probe/index.js'
+import { describeApiError, ExperimentApiClient, selectAll } from './api-client.js'
 import { type ConditionResult, isHealthy } from './condition.js'
-import { hasChecks, hasFaultsWithoutProbes, nothingCheckedMessage } from './coverage.js'
+import { ConditionObserver } from './condition-observer.js'
 import {
   type Experiment,
   type ExperimentElement,
@@ -20,14 +21,13 @@ import {
   type Manifest,
   withinMsDefault
 } from './experiment.js'
-import { claimObjects, deleteObjects } from './guest.js'
 import { type ExperimentHost, ExperimentRunError, runConcurrently, sleep, type Task } from './host.js'
-import { describeApiError, ExperimentApiClient, selectAll } from './objects.js'
-import { ConditionObserver } from './observer.js'
-import { StepExecutor } from './performer.js'
+import { hasChecks, hasFaultsWithoutProbes, nothingCheckedMessage } from './missing-checks.js'
 import { type ExperimentContext, prepare } from './preparation.js'
 import { ExperimentProber, probeObject } from './prober.js'
 import { checkProbeBounds, type ExperimentCheck, type ExperimentReport } from './report.js'
+import { claimObjects, deleteObjects } from './shared-cluster.js'
+import { StepExecutor } from './step-executor.js'
 
 /** How often a host resumes a run. */
 export const tickMs = 10

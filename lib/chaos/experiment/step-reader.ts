@@ -6,7 +6,7 @@ import { flattenManifestLists, isManifest, readDocuments } from '../../kubernete
 import { formatDuration } from '../../runtime/std/index.js'
 import { type ExperimentCondition, formatObjectSelection, type ObjectSelection, readCondition, readObjectName } from './condition.js'
 import { depthMax, type ExperimentStep, type Manifest, objectsMax, type StepAction, stepsMax, withinMsDefault } from './experiment.js'
-import { readDuration, readMapList } from './values.js'
+import { readDuration, readMapList } from './value-readers.js'
 
 /** Returns the text of a file that the experiment refers to. Throws an error with the reason if it cannot be read. */
 export type FileLoader = (file: string) => string

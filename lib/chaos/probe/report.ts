@@ -1,7 +1,7 @@
 // Formats a probe's availability, latency and outages as text.
 
 import { formatDuration } from '../../runtime/std/index.js'
-import type { Outage, ProbeReport } from './tally.js'
+import type { Outage, ProbeReport } from './outage-tracker.js'
 
 const listedOutagesMax = 5
 const listedNodesMax = 4

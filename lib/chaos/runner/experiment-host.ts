@@ -16,7 +16,7 @@ import {
   type RunningCommand,
   tickMs
 } from '../experiment/index.js'
-import { ApiConnection } from './connection.js'
+import { ApiConnection } from './api-connection.js'
 import { readAdminCredentials } from './credentials.js'
 
 export interface LiveExperimentOptions {

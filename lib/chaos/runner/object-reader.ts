@@ -3,7 +3,7 @@
 import { type Resource, resourcePath, resources } from '../../kubernetes/client/index.js'
 import type { ClusterObservation, ClusterStatus } from '../../kubernetes/health/index.js'
 import type { TracedObject } from '../../runtime/trace/index.js'
-import { ApiConnection } from './connection.js'
+import { ApiConnection } from './api-connection.js'
 import { readAdminCredentials } from './credentials.js'
 
 const timeoutMs = 10_000

@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ProbeWithBounds } from '../experiment/index.js'
 import { inFlightCallsMax, OutageTracker, type Probe, type ProbeCallResult, probeIntervalMs, withBaseline } from '../probe/index.js'
-import type { TargetCluster } from './target.js'
+import type { TargetCluster } from './target-cluster.js'
 
 export type LiveProbe = ProbeWithBounds & { readonly call: Probe }
 

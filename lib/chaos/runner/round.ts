@@ -7,7 +7,7 @@ import { type Resource, resourcePath, resources } from '../../kubernetes/client/
 import type { ApiList } from '../../kubernetes/object/index.js'
 import { firstLines, forkSeed, type Random, seededRandom } from '../../runtime/std/index.js'
 import { type ClusterState, findConvergenceProblems, tierLabel, tiers, UserScript, WatchScript } from '../../workloads/index.js'
-import { ApiConnection, type HttpProtocol } from './connection.js'
+import { ApiConnection, type HttpProtocol } from './api-connection.js'
 import type { AdminCredentials } from './credentials.js'
 
 export interface ChaosRoundOptions {

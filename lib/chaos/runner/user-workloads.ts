@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { buildOwnershipGraph, type Problem, workloadProblem } from '../../kubernetes/health/index.js'
 import { ObjectReader } from './object-reader.js'
-import { fetchClusterStatus, type TargetCluster } from './target.js'
+import { fetchClusterStatus, type TargetCluster } from './target-cluster.js'
 
 export const workloadRecoveryGuarantee = 'Deployments and StatefulSets that were whole before are whole afterwards'
 

@@ -1,9 +1,9 @@
 // Checks that a list, whole or in pages, matches the state at its resourceVersion.
 
-import { describeApiOperation, describeState, describeVersion } from './excerpt.js'
+import { describeApiOperation, describeState, describeVersion } from './format.js'
 import { type ApiViolations, apiGuarantees } from './guarantee.js'
 import { type ApiHistory, type ApiOperation, type ApiOutcome, type ApiState, matchesApiSelector, resourceOf } from './history.js'
-import type { ObjectVersion, VersionIndex } from './reference.js'
+import type { ObjectVersion, VersionIndex } from './version-index.js'
 
 type ListOutcome = Extract<ApiOutcome, { kind: 'list' }>
 

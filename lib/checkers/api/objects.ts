@@ -1,9 +1,9 @@
 // Checks the relations between the versions of one object, whichever clients saw them.
 
-import { describeApiOperation, describeVersion } from './excerpt.js'
+import { describeApiOperation, describeVersion } from './format.js'
 import { type ApiViolations, apiGuarantees } from './guarantee.js'
 import { type ApiState, isRejected, resourceOf } from './history.js'
-import type { ObjectVersion, VersionIndex } from './reference.js'
+import type { ObjectVersion, VersionIndex } from './version-index.js'
 
 export function checkObjects(reference: VersionIndex, violations: ApiViolations): void {
   const firstVersionByUid = new Map<string, ObjectVersion>()

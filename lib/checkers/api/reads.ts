@@ -2,12 +2,12 @@
 // With N it is not older than N, and an exact list is at N. With '0' it may be arbitrarily old, but a list must still be a snapshot
 // (lists.ts). https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-versions
 
-import { formatTimeUs } from '../excerpt.js'
-import { describeApiOperation, describeVersion } from './excerpt.js'
+import { formatTimeUs } from '../format.js'
+import { describeApiOperation, describeVersion } from './format.js'
 import { type ApiViolations, apiGuarantees } from './guarantee.js'
 import type { ApiHistory, ApiOperation, ApiState } from './history.js'
-import type { VersionIndex } from './reference.js'
-import { type PriorObservations, type RevisionObservation, visitWithPriorObservations } from './sights.js'
+import { type PriorObservations, type RevisionObservation, visitWithPriorObservations } from './prior-observations.js'
+import type { VersionIndex } from './version-index.js'
 
 export function checkReads(history: ApiHistory, reference: VersionIndex, violations: ApiViolations): void {
   visitWithPriorObservations(history, (operation, prior) => {

@@ -1,8 +1,8 @@
 // Converts an API history to timeline items: requests become bars, and watch events become points.
 
-import { formatTimeUs } from '../excerpt.js'
+import { formatTimeUs } from '../format.js'
 import type { TimelineItem } from '../html-report/timeline.js'
-import { describeApiOperation, describeEvent, describeSession } from './excerpt.js'
+import { describeApiOperation, describeEvent, describeSession } from './format.js'
 import { type ApiHistory, type ApiOperation, type ApiWatch, type ApiWatchSession, isIndeterminate, isRejected } from './history.js'
 
 export function* apiTimelineItems({ operations, sessions }: ApiHistory, excerpt: string): Generator<TimelineItem> {

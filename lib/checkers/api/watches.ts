@@ -1,7 +1,7 @@
 // Checks that, starting from a list or a bookmark, a client's watches delivered every later change that it selects: once, in order, and
 // with the right event type. It also checks that bookmarks were accurate.
 
-import { describeEvent, describeSession, describeState, describeVersion } from './excerpt.js'
+import { describeEvent, describeSession, describeState, describeVersion } from './format.js'
 import { type ApiGuarantee, type ApiViolations, apiGuarantees } from './guarantee.js'
 import {
   type ApiEvent,
@@ -12,7 +12,7 @@ import {
   matchesApiSelector,
   resourceOf
 } from './history.js'
-import { indexAfter, type ObjectVersion, type VersionIndex } from './reference.js'
+import { indexAfter, type ObjectVersion, type VersionIndex } from './version-index.js'
 
 /** `isSettled` means that open watches have had time to catch up. */
 export function checkApiWatches({ sessions }: ApiHistory, reference: VersionIndex, isSettled: boolean, violations: ApiViolations): void {

@@ -1,9 +1,9 @@
 // Checks optimistic concurrency for each object: what an acknowledged write may have replaced, and when a write may be rejected.
 
-import { describeApiOperation, describeVersion } from './excerpt.js'
+import { describeApiOperation, describeVersion } from './format.js'
 import { type ApiViolations, apiGuarantees } from './guarantee.js'
 import { type ApiHistory, type ApiOperation, type ApiState, isIndeterminate } from './history.js'
-import type { ObjectVersion, VersionIndex } from './reference.js'
+import type { ObjectVersion, VersionIndex } from './version-index.js'
 
 export function checkApiWrites({ operations }: ApiHistory, reference: VersionIndex, violations: ApiViolations): void {
   const indeterminateWrites = new Map<string, ApiOperation[]>()

@@ -3,8 +3,8 @@
 // look wrong. Any query may be dropped.
 
 import { minimizeSubset } from '../shrink.js'
-import { checkAuth } from './auth.js'
-import { describeAuthOperation } from './excerpt.js'
+import { checkAuth } from './check-auth.js'
+import { describeAuthOperation } from './format.js'
 import type { AuthHistory, AuthOperation } from './history.js'
 
 const checksMax = 400

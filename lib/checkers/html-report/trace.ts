@@ -3,7 +3,7 @@
 // lost message.
 
 import type { ActorRecord, MessageRecord, TraceRecord, VerdictRecord } from '../../runtime/trace/index.js'
-import { formatTimeUs } from '../excerpt.js'
+import { formatTimeUs } from '../format.js'
 import { type AnyHistory, type AnyViolation, type TimelineItem, timelineItemsOf } from './timeline.js'
 
 const textLengthMax = 400

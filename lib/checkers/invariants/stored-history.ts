@@ -3,11 +3,11 @@
 import { names } from '../../kubernetes/names/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
 import { crc32c } from '../../runtime/std/index.js'
-import { checkApi } from '../api/api.js'
+import { checkApi } from '../api/check-api.js'
 import type { ApiViolation } from '../api/guarantee.js'
 import type { ApiChange, ApiOperation, ApiOutcome, ApiState } from '../api/history.js'
 import { ApiRecorder } from '../api/recorder.js'
-import type { StoredChange } from './moment.js'
+import type { StoredChange } from './cluster-snapshot.js'
 
 /** A summary of one API response that a client received. */
 export interface ObservedResponse {

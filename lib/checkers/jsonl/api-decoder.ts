@@ -12,7 +12,7 @@ import type {
   ApiWatch,
   ApiWatchSession
 } from '../api/history.js'
-import type { FieldReader } from './fields.js'
+import type { FieldReader } from './field-reader.js'
 
 const verbs: readonly ApiVerb[] = ['get', 'list', 'create', 'update', 'patch', 'delete']
 /**

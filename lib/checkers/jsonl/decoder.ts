@@ -2,15 +2,15 @@
 
 import type { ApiHistory } from '../api/history.js'
 import type { AuthHistory } from '../auth/history.js'
-import type { LeaseHistory } from '../lease/lease.js'
-import type { RegisterHistory, RegisterOperation, RegisterValue } from '../register/register.js'
+import type { LeaseHistory } from '../lease/check-leases.js'
+import type { RegisterHistory, RegisterOperation, RegisterValue } from '../register/history.js'
 import type { StoreHistory, StoreOperation, WatchedBatch, WatchRecord } from '../store/history.js'
 import { ApiHistoryDecoder } from './api-decoder.js'
-import { AuthHistoryDecoder } from './auth.js'
-import { FieldReader, InvalidFieldError } from './fields.js'
-import { type HistoryHeader, historyFormat, historyVersion } from './jsonl.js'
-import { LeaseHistoryDecoder } from './lease.js'
-import { decodeFailure, decodeOutcome, decodeTimes } from './outcome.js'
+import { AuthHistoryDecoder } from './auth-codec.js'
+import { type HistoryHeader, historyFormat, historyVersion } from './encoder.js'
+import { FieldReader, InvalidFieldError } from './field-reader.js'
+import { LeaseHistoryDecoder } from './lease-codec.js'
+import { decodeFailure, decodeOutcome, decodeTimes } from './outcome-decoder.js'
 import {
   decodeBatch,
   decodeRange,
@@ -19,7 +19,7 @@ import {
   decodeTxn,
   decodeTxnResponse,
   decodeWatch
-} from './store.js'
+} from './store-decoder.js'
 
 export const historyLinesMax = 20_000_000
 export const historyLineCharactersMax = 16 << 20

@@ -5,7 +5,7 @@
 // rather than their hashes. It gives up after a given number of steps.
 
 import { assert } from '../../runtime/std/index.js'
-import type { RegisterOperation, RegisterValue } from './register.js'
+import type { RegisterOperation, RegisterValue } from './history.js'
 
 /** The limit on attempts to place a call, across a whole history. */
 export const registerStepsMax = 5_000_000

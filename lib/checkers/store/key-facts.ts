@@ -5,7 +5,7 @@ import { binarySearch } from '../../runtime/std/index.js'
 import type { StoreCompare, StoreKeyValue, StoreRange } from '../../store/storage/index.js'
 import { executedOps, possibleOpsOf, type StoreOperation, type TxnOperation } from './history.js'
 import { rangeContains } from './model.js'
-import { isAcknowledgedWrite } from './order.js'
+import { isAcknowledgedWrite } from './real-time-order.js'
 
 /** The known part of a key's state at one revision. */
 export interface KeyFact {

@@ -1,18 +1,15 @@
-// Checks that transactions and ranges are linearizable. The revisions in the responses give the order (order.ts). This file replays the
+// Checks that transactions and ranges are linearizable. The revisions in the responses give the order (real-time-order.ts). This file replays the
 // writes in that order, and compares every response and observation with the model.
 //
 // A search is needed only for revisions that no acknowledged write claims, which writes with lost responses must have taken. It tries the
-// likeliest first (doubts.ts) and backjumps on a contradiction (choices.ts). If it runs out of steps, the verdict is `unknown`, which is
+// likeliest first (indeterminate-writes.ts) and backjumps on a contradiction (backjumping.ts). If it runs out of steps, the verdict is `unknown`, which is
 // not a pass.
 
 import { addToMultimap, assert } from '../../runtime/std/index.js'
 import type { StoreEvent, StoreKeyValue, StoreRange, StoreTxnResponse } from '../../store/storage/index.js'
-import { describeEvents, describeOperation, formatBriefly } from '../excerpt.js'
+import { describeEvents, describeOperation, formatBriefly } from '../format.js'
 import { firstViolations, guarantees, type Violation, violation } from '../guarantee.js'
-import { equalRangeResponses, equalTxnResponses, type RangeContents, readsPastRevision } from './answers.js'
-import { type ChoicePoint, ChoiceStack, ConflictSet } from './choices.js'
-import { type EquivalentWrites, IndeterminateWrites, type RevisionEvidence } from './doubts.js'
-import { ObservedPuts } from './glimpses.js'
+import { type ChoicePoint, ChoiceStack, ConflictSet } from './backjumping.js'
 import {
   comparesOf,
   equalEvents,
@@ -23,8 +20,11 @@ import {
   type StoreOperation,
   type TxnOperation
 } from './history.js'
+import { type EquivalentWrites, IndeterminateWrites, type RevisionEvidence } from './indeterminate-writes.js'
 import { StoreModel } from './model.js'
-import { checkRealTimeOrder, isAcknowledgedWrite, RevisionFloors, type SeenRevision, seenRevisionsOf } from './order.js'
+import { ObservedPuts } from './observed-puts.js'
+import { checkRealTimeOrder, isAcknowledgedWrite, RevisionFloors, type SeenRevision, seenRevisionsOf } from './real-time-order.js'
+import { equalRangeResponses, equalTxnResponses, type RangeContents, readsPastRevision } from './responses.js'
 import { classifyEventMismatch } from './watch.js'
 
 /** The limit on search steps. A step is a write considered for an unclaimed revision, or a revision replayed after a failed attempt. */

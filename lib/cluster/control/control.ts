@@ -6,25 +6,25 @@ import type { ControlRequest } from '../../io/control/node/index.js'
 import type { KabukiApiRequest } from '../../kubernetes/apiserver/index.js'
 import { scaleMax } from '../../runtime/threads/index.js'
 import { clusterPid } from '../namespaces/index.js'
-import type { KabukiApiGroup } from '../objects/objects.js'
+import type { KabukiApiGroup } from '../objects/api-group.js'
 import type { ClientIdentity } from '../pki/pki.js'
-import type { ClockParams } from './advance.js'
+import type { ClockParams } from './advance-clock.js'
 import type { NewController } from './controllers.js'
+import { openDashboard } from './dashboard.js'
 import type { DrainParams } from './drain.js'
 import type { ExperimentRunner } from './experiments.js'
 import type { ProbedCluster } from './first-write.js'
 import type { FollowParams, SkipParams } from './followers.js'
-import type { HistoryOptions, RequestFilter } from './history.js'
 import type { NamedProgram } from './images.js'
-import type { JoinParams } from './join.js'
+import type { JoinParams } from './join-command.js'
+import { listMachineRoutes } from './machine-routes.js'
 import type { NodeOptions } from './nodes.js'
-import { openDashboard } from './page.js'
-import { readStoreChanges, type StoreChangesParams } from './past.js'
+import type { HistoryOptions, RequestFilter } from './request-history.js'
 import { captureBaseline, type ResetBaseline, type ResetOptions, type ResettableCluster, reset } from './reset.js'
-import { explainRoute } from './route.js'
-import { listMachineRoutes } from './routes.js'
+import { explainRoute } from './service-route.js'
 import type { SettleParams, SettlingCluster } from './settle.js'
 import { collectClusterStatus, type StatusSource } from './status.js'
+import { readStoreChanges, type StoreChangesParams } from './store-changes.js'
 import { changeMembers, type MembersParams, type ReplaceParams, replaceMembers } from './store-members.js'
 import { readSnapshotChunk, type SnapshotChunkParams, takeSnapshot } from './store-snapshot.js'
 
@@ -142,7 +142,7 @@ function handleMachineRequest(cluster: ControlledCluster, method: string, params
     case 'drainNode':
       return cluster.enqueueChange(async () => (await import('./drain.js')).drainNode(cluster, params as DrainParams))
     case 'joinCommand':
-      return cluster.enqueueChange(async () => (await import('./join.js')).joinCommand(cluster, params as JoinParams))
+      return cluster.enqueueChange(async () => (await import('./join-command.js')).joinCommand(cluster, params as JoinParams))
     case 'route':
       return explainRoute(cluster, params as { readonly target: string })
     case 'routes':

@@ -4,13 +4,13 @@
 
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ReconcilerProtocol, SupervisorProtocol } from '../../../actors/roster.js'
+import type { ReconcilerProtocol, SupervisorProtocol } from '../../../actors/catalog.js'
 import type { Resource } from '../../kubernetes/client/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
 import { clusterSupervisor, controllerMachine, type MachineSpec, supervisorSpec } from '../../topology/index.js'
 import type { Controller } from '../../user-actors/entry-point/index.js'
 import { readAddedControllers, removeAddedController, writeAddedController } from '../added-controllers.js'
-import { type ApiCallResponse, callApi } from '../api.js'
+import { type ApiCallResponse, callApi } from '../api-requests.js'
 import type { ChangeableCluster } from './machines.js'
 import { removeMachine } from './machines.js'
 

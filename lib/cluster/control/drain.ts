@@ -5,7 +5,7 @@
 import type { Pod } from '../../kubernetes/kinds/index.js'
 import { controllerOf, evictionOf, isDrained } from '../../kubernetes/object/index.js'
 import { firstNames } from '../../runtime/std/index.js'
-import { callApi, requireSuccess } from '../api.js'
+import { callApi, requireSuccess } from '../api-requests.js'
 import type { ClusterActors } from '../cluster-info.js'
 import { deletePods, noSuchNode } from './nodes.js'
 

@@ -12,7 +12,7 @@ import {
 import { runOnThreads } from '../../chaos/runner/index.js'
 import { defaultClusterConfig } from '../../topology/index.js'
 import type { ClusterInfo } from '../cluster-info.js'
-import { advanceClockInSteps } from './advance.js'
+import { advanceClockInSteps } from './advance-clock.js'
 
 type Control = (method: string, params: object) => Promise<unknown>
 

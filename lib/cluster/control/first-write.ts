@@ -11,10 +11,10 @@ import { ApiConnection, readAdminCredentials, toolHeaders } from '../../chaos/ru
 import { affectsWritePath, writeDelayMs } from '../../faults/index.js'
 import type { ApiRule } from '../../kubernetes/apiserver/index.js'
 import type { ActionRecord } from '../../runtime/trace/index.js'
-import { formatApiTime } from '../api.js'
+import { formatApiTime } from '../api-requests.js'
 import type { ClusterInfo } from '../cluster-info.js'
 import type { FaultDriver } from '../faults/driver.js'
-import type { ActionLog, LoggedAction } from './page.js'
+import type { ActionLog, LoggedAction } from './dashboard.js'
 
 export interface FirstWrite {
   readonly action: ActionRecord

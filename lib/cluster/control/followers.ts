@@ -9,10 +9,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { RecordedRequest } from '../../kubernetes/apiserver/index.js'
 import { confirmActivity, flushSocketReads } from '../../runtime/threads/index.js'
 import type { ClusterActors } from '../cluster-info.js'
-import { ClockFollower, type FollowingProgram } from './follower.js'
-import type { RequestHistory } from './history.js'
-import { chooseStepMs } from './pace.js'
+import { ClockFollower, type FollowingProgram } from './clock-follower.js'
+import { chooseStepMs } from './clock-step-size.js'
 import { isRunnable } from './process-groups.js'
+import type { RequestHistory } from './request-history.js'
 
 interface FollowedCluster extends ClusterActors {
   readonly history: RequestHistory

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import type { SupervisorProtocol } from '../../../actors/roster.js'
+import type { SupervisorProtocol } from '../../../actors/catalog.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import { type ClusterTopology, clusterSupervisor, type MachineSpec, type NodeChanges, supervisorSpec } from '../../topology/index.js'
 import { wipeDisk } from '../data-dir.js'

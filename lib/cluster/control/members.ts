@@ -2,7 +2,7 @@
 
 import { memberOf } from '../../kubernetes/names/index.js'
 import { workerIndex } from '../../topology/index.js'
-import { callApi, requireSuccess } from '../api.js'
+import { callApi, requireSuccess } from '../api-requests.js'
 import type { ClusterInfo } from '../cluster-info.js'
 import type { Membership } from '../members/membership.js'
 import { deletePods, type ListResponse } from './nodes.js'

@@ -13,7 +13,7 @@ import {
   workerMachineName,
   zoneLabel
 } from '../../topology/index.js'
-import { callApi, formatApiTime, requireSuccess } from '../api.js'
+import { callApi, formatApiTime, requireSuccess } from '../api-requests.js'
 import type { ClusterActors } from '../cluster-info.js'
 import type { ChangeableCluster } from './machines.js'
 import { changeMachines } from './machines.js'

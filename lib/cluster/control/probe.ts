@@ -1,7 +1,7 @@
 // Passes one call of a probe to the prober actor. The first call starts that actor, and it stops when no call has come for a while.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ProberArgs, ProberProtocol, SupervisorProtocol } from '../../../actors/roster.js'
+import type { ProberArgs, ProberProtocol, SupervisorProtocol } from '../../../actors/catalog.js'
 import { type CallerNode, chooseCallerNode, failedCall, type Probe, type ProbeCallResult, probeTimeoutMs } from '../../chaos/probe/index.js'
 import { probeClientByte } from '../../io/sockets/index.js'
 import { addressIn } from '../../kubernetes/network/index.js'

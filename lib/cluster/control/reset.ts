@@ -10,8 +10,8 @@ import type { StoreMemberProtocol } from '../../store/member/index.js'
 import type { StoreKeyValue, StoreOp, StoreRangeResponse, StoreRef, StoreTxnResponse } from '../../store/storage/index.js'
 import type { NodeChanges } from '../../topology/index.js'
 import type { ClockFollowers } from './followers.js'
-import type { RequestHistory } from './history.js'
 import type { ChangeableCluster } from './machines.js'
+import type { RequestHistory } from './request-history.js'
 import { runningStoreMembers } from './store-members.js'
 
 export interface ResettableCluster extends ChangeableCluster {

@@ -17,8 +17,8 @@ import type { Activity, BriefWait, Ref } from '../../runtime/actor/index.js'
 import { confirmActivity, sampleActivity } from '../../runtime/threads/index.js'
 import type { ClusterInfo } from '../cluster-info.js'
 import type { ClockFollowers } from './followers.js'
-import type { RequestHistory } from './history.js'
 import { ProcessGroups } from './process-groups.js'
+import type { RequestHistory } from './request-history.js'
 
 export interface SettleParams {
   readonly quietMs: number

@@ -1,6 +1,6 @@
 // Reports the state of a running cluster's machines, threads and actors. It works without an API server.
 
-import type { SupervisorProtocol } from '../../../actors/roster.js'
+import type { SupervisorProtocol } from '../../../actors/catalog.js'
 import type { ActorLine, ClusterStatus, MachineStatus } from '../../kubernetes/health/index.js'
 import { isHeldByOtherMember } from '../../kubernetes/names/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
@@ -8,7 +8,7 @@ import type { ThreadStatus } from '../../runtime/threads/index.js'
 import { clusterSupervisor } from '../../topology/index.js'
 import type { ClusterWithFaults } from '../faults/driver.js'
 import { clusterPid } from '../namespaces/index.js'
-import { networkOf } from './routes.js'
+import { networkOf } from './machine-routes.js'
 
 const requestTimeoutMs = 500
 

@@ -19,7 +19,7 @@ import {
 } from '../../faults/index.js'
 import { runSteps } from '../../faults/threads/index.js'
 import type { ClusterInfo } from '../cluster-info.js'
-import type { ActionLog } from '../control/page.js'
+import type { ActionLog } from '../control/dashboard.js'
 import { ClusterFaultHost } from './host.js'
 import { watchBypasses } from './traffic.js'
 

@@ -23,7 +23,7 @@ import { ApiRules } from './api-rules.js'
 import { applyDiskConditions, corruptMemberLog } from './disk-faults.js'
 import { publishMachineAddresses, setLinks, stoppedNodes } from './links.js'
 import { actOnPod, applyPodConditions } from './pod-faults.js'
-import { TopologyDiscovery } from './survey.js'
+import { TopologyDiscovery } from './topology-discovery.js'
 import { setTraffic } from './traffic.js'
 
 export class ClusterFaultHost extends ThreadsHost {

@@ -7,7 +7,7 @@ import { joinHostPort } from '../../runtime/std/index.js'
 import { networkFaultsOf } from '../../runtime/threads/index.js'
 import type { ActorArgsByName } from '../../topology/index.js'
 import type { ClusterActors } from '../cluster-info.js'
-import type { Node } from './foreign-nodes.js'
+import type { Node } from './external-nodes.js'
 
 /**
  * Applies the link conditions, which are keyed by `from>to`. `externalNodes` lists the nodes on those links that run

@@ -7,8 +7,8 @@ import { routedRanges } from '../../kubernetes/network/index.js'
 import type { ClusterConfig } from '../../topology/index.js'
 import type { ClusterOptions } from '../cluster-options.js'
 import type { ClusterFacts } from '../data-dir.js'
+import { type ClusterMember, clockMovedReason, type JoinCandidate, type SharedSettings, servicesSetting } from './cluster-record.js'
 import { digestOf, keyDigest, type MemberKeys } from './keys.js'
-import { type ClusterMember, clockMovedReason, type JoinCandidate, type SharedSettings, servicesSetting } from './record.js'
 
 export interface MemberStartup {
   readonly shape: ClusterConfig

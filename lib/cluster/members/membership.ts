@@ -11,11 +11,19 @@ import { type ClusterOptions, describeExternalEtcd } from '../cluster-options.js
 import { type ClusterFacts, readFacts, writeFacts } from '../data-dir.js'
 import type { ClusterCredentials } from '../pki/credentials.js'
 import { candidateOf, type MemberStartup, sharedSettingsOf } from './candidate.js'
+import {
+  admitMember,
+  type ClusterRecord,
+  clockMovedReason,
+  describeMember,
+  type JoinResult,
+  otherMembers,
+  recordFormat
+} from './cluster-record.js'
 import { EtcdClient } from './etcd-client.js'
 import { digestOf, keyDigest, loadStoredKeys, type MemberKeys, readCaDigest, readKeys, storeKeys } from './keys.js'
+import { leaseSeconds, MemberRegistry, type MembershipSnapshot } from './member-registry.js'
 import { type MemberPresence, ownPresence } from './presence.js'
-import { admitMember, type ClusterRecord, clockMovedReason, describeMember, type JoinResult, otherMembers, recordFormat } from './record.js'
-import { leaseSeconds, MemberRegistry, type MembershipSnapshot } from './register.js'
 
 const heartbeatIntervalMs = 2_000
 /** The timeout for each etcd endpoint when listing the members or stopping. */

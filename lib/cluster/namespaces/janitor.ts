@@ -1,12 +1,12 @@
 // A shell in the cluster's user namespace that outlives the inner process and cleans up if that is killed.
 //
-// A temporary directory is always removed, and a permanent one is left removable by the user (owners.ts). A file lock makes the next
+// A temporary directory is always removed, and a permanent one is left removable by the user (directory-ownership.ts). A file lock makes the next
 // cluster in that directory wait for the previous janitor.
 
 import { spawn } from 'node:child_process'
 import * as path from 'node:path'
 import { idMapping } from '../../io/namespace/node/index.js'
-import { makeDirectoriesRemovable, restoreDirectoryOwners } from './owners.js'
+import { makeDirectoriesRemovable, restoreDirectoryOwners } from './directory-ownership.js'
 
 export interface JanitorOptions {
   readonly dataDir: string

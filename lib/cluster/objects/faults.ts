@@ -16,10 +16,10 @@ import {
 } from '../../faults/index.js'
 import type { KabukiObject } from '../../kubernetes/apiserver/index.js'
 import { machineOf } from '../../runtime/actor/index.js'
-import { formatApiTime } from '../api.js'
+import { formatApiTime } from '../api-requests.js'
 import type { ClusterActors } from '../cluster-info.js'
 import type { FaultDriver } from '../faults/driver.js'
-import { FaultEvents } from './events.js'
+import { FaultEvents } from './fault-events.js'
 
 interface FaultEntry {
   metadata: KabukiObject['metadata'] & { readonly name: string; readonly uid: string }

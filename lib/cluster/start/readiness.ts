@@ -4,7 +4,7 @@
 import { isHeldByOtherMember } from '../../kubernetes/names/index.js'
 import { machineOf } from '../../runtime/actor/index.js'
 import type { ChildSpec, ClusterTopology } from '../../topology/index.js'
-import type { FactsLookup } from './obstacles.js'
+import type { FactsLookup } from './startup-failures.js'
 
 interface Requirement {
   readonly name: string

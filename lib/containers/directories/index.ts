@@ -1,7 +1,7 @@
 // Provides the directories that real containers write to, and safe access to them while those containers run. This works only on Linux.
 
-export { switchDataLink } from './data-link.js'
-export { depthMax, ignoreErrors, PathHandle, type ResolvedPath, type ResolveOptions, resolveBeneath } from './handle.js'
-export { PersistentDirectory, type VolumeFolders, volumeFolders, volumePaths } from './lasting-directory.js'
+export { switchDataLink } from './atomic-writer.js'
+export { depthMax, ignoreErrors, PathHandle, type ResolvedPath, type ResolveOptions, resolveBeneath } from './path-handle.js'
+export { PersistentDirectory, type VolumeFolders, volumeFolders, volumePaths } from './persistent-directory.js'
 export { podFolderOf, podsFolderOf } from './pod-folders.js'
-export { measureDirectory, removeDirectory, setAccess, setVolumeOwnership } from './walks.js'
+export { measureDirectory, removeDirectory, setAccess, setVolumeOwnership } from './recursive-operations.js'

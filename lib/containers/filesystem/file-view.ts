@@ -5,7 +5,6 @@
 
 import { setImmediate } from 'node:timers/promises'
 import type { CpOptions, FileContent, FsStat, IFileSystem, MkdirOptions, RmOptions } from 'just-bash'
-import { type PathLookup, PathResolver, readBit, searchBit, writeBit } from './file-paths.js'
 import {
   contentOf,
   copyChunkBytes,
@@ -18,6 +17,7 @@ import {
   type SpecialFileType
 } from './file-tree.js'
 import { Mount, type MountLocation } from './mounts.js'
+import { type PathLookup, PathResolver, readBit, searchBit, writeBit } from './path-resolver.js'
 
 export interface FileStat extends FsStat {
   readonly uid: number

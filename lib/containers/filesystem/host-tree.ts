@@ -1,6 +1,6 @@
 // Presents a host directory to containers. Each side sees the other's writes.
 //
-// Nothing outside the directory is read or written (see `host-nodes.ts`). Every change reaches the real files before
+// Nothing outside the directory is read or written (see `host-inodes.ts`). Every change reaches the real files before
 // its call returns, so the writer sees disk errors and a process exit loses nothing. After `sync`, changes also survive
 // a power loss.
 //
@@ -23,7 +23,7 @@ import {
   toFileError,
   withFileErrors,
   withOpenFile
-} from './host-nodes.js'
+} from './host-inodes.js'
 
 /** A change to directory entries or attributes. Its paths are relative to the tree's root. */
 export type TreeChange =

@@ -1,9 +1,9 @@
 // A stand-in for etcd, for pods that run it as a sidecar. It reports itself healthy but stores nothing. For a working
 // etcd API, use `kabuki up --etcd-port`.
 
-import { GoFlags } from './arguments.js'
+import { GoFlags } from './go-flags.js'
 import type { Image, ProgramContext, ProgramHandlers } from './program.js'
-import { jsonResponse, serveHttp, textResponse } from './web/answers.js'
+import { jsonResponse, serveHttp, textResponse } from './web/http-server.js'
 
 export const etcd: Image = {
   repositories: ['registry.k8s.io/etcd', 'quay.io/coreos/etcd', 'gcr.io/etcd-development/etcd'],

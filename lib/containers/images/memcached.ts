@@ -2,9 +2,9 @@
 // (https://github.com/memcached/memcached/blob/master/doc/protocol.txt). It supports neither the binary protocol nor
 // the meta commands.
 
-import { GoFlags } from './arguments.js'
+import { GoFlags } from './go-flags.js'
 import type { Image, ProgramContext, ProgramHandlers, SocketReply } from './program.js'
-import { exitOnTermination } from './web/answers.js'
+import { exitOnTermination } from './web/http-server.js'
 
 export const memcached: Image = {
   repositories: ['docker.io/library/memcached', 'docker.io/bitnami/memcached'],

@@ -1,7 +1,7 @@
 // Lists the nonexistent tags that people use to try out a failing rollout. A stand-in accepts every other tag.
 
 import { getOwn } from '../../runtime/std/index.js'
-import { canonicalRepository } from './registries.js'
+import { canonicalRepository } from './registry-mirrors.js'
 
 const missingTagPattern = /^(does-?not-?exist|non-?existent|no-?such-?tag)$/i
 

@@ -6,9 +6,9 @@
 import { errors, formatTime, StatusError } from '../../kubernetes/object/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
 import { loadCertificate } from './agnhost/certificate.js'
-import { GoFlags } from './arguments.js'
+import { GoFlags } from './go-flags.js'
 import type { Image, ProgramContext, ProgramHandlers, ProgramResponse } from './program.js'
-import { exitOnTermination, jsonResponse, textResponse } from './web/answers.js'
+import { exitOnTermination, jsonResponse, textResponse } from './web/http-server.js'
 
 export const sampleApiserver: Image = {
   repositories: ['registry.k8s.io/sample-apiserver'],

@@ -4,9 +4,9 @@
 
 import { parseQuantity } from '../../kubernetes/object/index.js'
 import { type Flow, sleep } from '../../runtime/actor/index.js'
-import { durationMs, GoFlags } from './arguments.js'
+import { durationMs, GoFlags } from './go-flags.js'
 import type { Image, ProgramContext, ProgramHandlers } from './program.js'
-import { exitOnTermination } from './web/answers.js'
+import { exitOnTermination } from './web/http-server.js'
 
 const common = { cmd: [], stopSignal: 'SIGTERM' } as const
 const shells = ['sh', 'bash', '/bin/sh', '/bin/bash']

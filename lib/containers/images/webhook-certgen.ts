@@ -4,8 +4,8 @@
 
 import type { Flow } from '../../runtime/actor/index.js'
 import { getOwn } from '../../runtime/std/index.js'
-import { GoFlags } from './arguments.js'
-import { errorMessageOf, requestApi } from './own-account.js'
+import { GoFlags } from './go-flags.js'
+import { errorMessageOf, requestApi } from './in-cluster-client.js'
 import type { Image, ProgramContext, ProgramHandlers } from './program.js'
 
 const flagNames =

@@ -41,7 +41,7 @@ import {
   reportedConfig,
   withTerminationMessage
 } from '../runtime/index.js'
-import { execInteractive, execToCompletion, forwardClientInput, portTimeoutMs, sendToClient, windowItems } from './conversation.js'
+import { execInteractive, execToCompletion, forwardClientInput, portTimeoutMs, sendToClient, windowItems } from './exec-streams.js'
 import type { ProcessOutput, RuncProtocol } from './protocol.js'
 
 export interface RuncContainerArgs {

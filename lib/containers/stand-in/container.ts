@@ -22,17 +22,17 @@ import { argvOf, type Image, imageOf, isFlow, type ModuleImage, type SocketReply
 import { modulePort } from '../module/index.js'
 import { LogBuffer, LogStream, LogWriter, reportedConfig, withTerminationMessage } from '../runtime/index.js'
 import { type ShellExit, type ShellFiles, shellPort } from '../shell/index.js'
-import { ContainerClient } from './client.js'
+import { CpuMeter } from './cpu-meter.js'
+import { containerCrypto } from './crypto.js'
 import { Freezer } from './freezer.js'
 import { HostProgram, type PreparedProgram } from './host-program.js'
-import { containerSystemFiles } from './own-files.js'
+import { ContainerClient } from './network-client.js'
 import { ContainerPorts } from './ports.js'
 import { ContainerPrograms } from './programs.js'
 import { type ContainerEvents, type ContainerProtocol, type ContainersProtocol, signalNumbers, signalOf } from './protocol.js'
-import { buildModuleRun, buildShellRun, setVolumes, toShellVolume } from './runs.js'
-import { containerCrypto } from './secrets.js'
+import { buildModuleRun, buildShellRun, setVolumes, toShellVolume } from './run-requests.js'
 import { ContainerShell, mainRunId } from './shell.js'
-import { CpuMeter } from './work-meter.js'
+import { containerSystemFiles } from './system-files.js'
 
 export interface ContainerArgs {
   readonly config: ContainerConfig

@@ -4,7 +4,6 @@ export { type ContainerArgs, StandInContainer } from './container.js'
 export { attachToLog } from './log-attachment.js'
 export { StandInContainers, type StandInContainersOptions } from './machine-containers.js'
 export { MachineVolumes } from './machine-volumes.js'
-export type { VisibleProcess } from './neighbours.js'
 export {
   type ContainerProtocol,
   type ContainersProtocol,
@@ -13,3 +12,4 @@ export {
 } from './protocol.js'
 export { mainRunId } from './shell.js'
 export { StandInRuntime } from './stand-in-runtime.js'
+export type { VisibleProcess } from './visible-processes.js'

@@ -10,8 +10,8 @@ import type { ContainerArgs } from './container.js'
 import { prepareHostProgram } from './host-program-setup.js'
 import { type MachineVolumes, volumesOwnedBy } from './machine-volumes.js'
 import { ModuleThreads, needsOwnThread, pauseTimeoutMs } from './module-threads.js'
-import { type VisibleProcess, visibleProcessesOf } from './neighbours.js'
 import { type ContainerEvents, type ContainerProtocol, type ContainersProtocol, containerAddress, type ProcessSignal } from './protocol.js'
+import { type VisibleProcess, visibleProcessesOf } from './visible-processes.js'
 
 export interface StandInContainersOptions {
   /** The images that the user has added. They can change while the cluster runs. */

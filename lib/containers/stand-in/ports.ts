@@ -19,7 +19,7 @@ import { hostPortAddresses, nodeAddressOf } from '../../kubernetes/network/index
 import { ask, type Context, type Flow, type Ref } from '../../runtime/actor/index.js'
 import { joinHostPort } from '../../runtime/std/index.js'
 import type { Certificate, ProgramContext, SocketReply } from '../images/index.js'
-import { healthMethod } from './health-check.js'
+import { healthMethod } from './grpc-health.js'
 
 const listenTimeoutMs = 10_000
 const bodyBytesMax = 1 << 20

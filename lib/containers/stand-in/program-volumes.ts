@@ -6,7 +6,7 @@ import { ask, type Flow, type Ref } from '../../runtime/actor/index.js'
 import { setOwn } from '../../runtime/std/index.js'
 import type { ProgramImage } from '../program/index.js'
 import type { ShellProtocol } from '../shell/index.js'
-import { toShellVolume } from './runs.js'
+import { toShellVolume } from './run-requests.js'
 
 const timeoutMs = 20_000
 

@@ -3,7 +3,7 @@
 import type { ContainerReport, ProcessVisibility, SignalName, VolumeFiles } from '../../kubernetes/kubelet/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
 import { containerAddress as addressOf, type ContainerService, type RunningContainer, type VolumeService } from '../runtime/index.js'
-import type { VisibleProcess } from './neighbours.js'
+import type { VisibleProcess } from './visible-processes.js'
 
 export type { ContainerEvents } from '../runtime/index.js'
 

@@ -1,7 +1,7 @@
 // The actions that a user can perform on a cluster from the dashboard or the playground.
 
 export { type Action, describeAction, isActionName, isFault, readAction } from './action.js'
-export { apiLinkButton, type FaultButton, type FaultButtonTarget, faultButtonsFor } from './choices.js'
+export { apiLinkButton, type FaultButton, type FaultButtonTarget, faultButtonsFor } from './fault-buttons.js'
 export { type ObjectAction, replicasMax, restartableKinds, scalableKinds, textLengthMax } from './object-action.js'
-export { type FaultTargetKind, faultsFor } from './offers.js'
+export { type FaultTargetKind, faultsFor } from './offered-faults.js'
 export { isRaftAction, type RaftAction } from './raft-action.js'

@@ -1,5 +1,5 @@
 // The server side of a running cluster's dashboard: access control, the event stream and actions.
 
-export { bodyBytesMax, DashboardServer } from './page-server.js'
+export { ClusterRecorder } from './cluster-recorder.js'
+export { bodyBytesMax, DashboardServer } from './dashboard-server.js'
 export type { ApiEndpoint } from './pod-streams.js'
-export { ClusterRecorder } from './witness.js'

@@ -6,7 +6,7 @@
 import { type HttpRelayRequest, type HttpRequest, httpPort } from '../../io/http/index.js'
 import { ask, type Flow } from '../../runtime/actor/index.js'
 import { type DashboardResponse, queryValue, responseHeaders, textResponse } from './access.js'
-import type { RecorderContext } from './witness.js'
+import type { RecorderContext } from './cluster-recorder.js'
 
 /** The API server's address and the TLS credentials for connecting to it. */
 export type ApiEndpoint = Pick<HttpRelayRequest, 'address' | 'port' | 'trust'>

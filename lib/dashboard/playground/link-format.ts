@@ -10,8 +10,8 @@
 import { percentDecode } from '../../runtime/std/index.js'
 import type { Action } from '../actions/index.js'
 import type { Cue } from './cue.js'
+import { seedDefault } from './defaults.js'
 import type { PlannedAction } from './scripted-world.js'
-import { seedDefault } from './setting.js'
 
 interface ViewOptions {
   /** The length of time that the diagrams show before the selected moment. */

@@ -1,11 +1,33 @@
 // The models behind the dashboard's views, as pure functions of the cluster history. The code that draws them is in `web`.
 
 export type { Problem } from '../../kubernetes/health/index.js'
-export { type FaultImpact, FaultImpactTracker, isSettled } from './faults/aftermath.js'
+export { type FaultImpact, FaultImpactTracker, isSettled } from './faults/fault-impact.js'
+export {
+  abbreviateLongWords,
+  actorNameOf,
+  compareNatural,
+  describeActor,
+  formatDurationUs,
+  formatMoment,
+  formatNameList,
+  isOutsideCluster,
+  machineOf
+} from './formatting.js'
 export { leadersAt } from './leaders.js'
-export { buildLoadCharts, type Chart, type ChartMarker, formatChartValue } from './load/load.js'
-export { type ActorSummary, formatFields, summarizeActor } from './messages/acquaintance.js'
-export { type CausalChain, causalChainOf } from './messages/chain.js'
+export { buildLoadCharts, type Chart, type ChartMarker, formatChartValue } from './load/load-charts.js'
+export {
+  areAllApiserversDown,
+  type ComponentView,
+  formatPodCounts,
+  type MachineView,
+  machineListAt,
+  needsAttention,
+  type PodView
+} from './machine-list.js'
+export { type ActorSummary, formatFields, summarizeActor } from './messages/actor-summary.js'
+export { distanceTo, placeLabels, type Segment } from './messages/arrow-label-layout.js'
+export { type CausalChain, causalChainOf } from './messages/causal-chain.js'
+export { type ChainStep, summarizeChain } from './messages/chain-steps.js'
 export {
   type ActorPhase,
   type Arrow,
@@ -26,27 +48,16 @@ export {
   type TimeSpan,
   ticksIn
 } from './messages/diagram.js'
-export { distanceTo, placeLabels, type Segment } from './messages/labels.js'
 export { assignLanes, formatOthersLane, formatSharedLane, type Lane, type MessageCounts, othersKey } from './messages/lanes.js'
-export { messageLabelsOf } from './messages/message-names.js'
-export { describeMessage, type MessageTopic, topicOf, topics } from './messages/message-words.js'
+export { breakDownLatency, type LatencyBreakdown } from './messages/latency-breakdown.js'
+export { describeMessage, type MessageTopic, topicOf, topics } from './messages/message-descriptions.js'
+export { messageLabelsOf } from './messages/message-labels.js'
 export { findCreatingRequest } from './messages/revisions.js'
-export { type ChainStep, summarizeChain } from './messages/steps.js'
-export { breakDownLatency, type LatencyBreakdown } from './messages/waits.js'
-export {
-  abbreviateLongWords,
-  actorNameOf,
-  compareNatural,
-  describeActor,
-  formatDurationUs,
-  formatMoment,
-  formatNameList,
-  isOutsideCluster,
-  machineOf
-} from './naming.js'
 export { type ContainerView, containersOf, describeShellExit, parseErrorMessage } from './objects/containers.js'
 export { diffObjects } from './objects/differences.js'
 export { type LogLine, LogLines, logLinesMax } from './objects/log-lines.js'
+export { agoUs, changeHistoryOf, conditionsOf, detailFieldsOf, isUnredacted, toManifest } from './objects/object-details.js'
+export { ObjectIndex } from './objects/object-index.js'
 export {
   buildObjectRows,
   type Grouping,
@@ -55,8 +66,6 @@ export {
   type ObjectRow,
   type ObjectRowOptions
 } from './objects/object-rows.js'
-export { ObjectIndex } from './objects/objects.js'
-export { agoUs, changeHistoryOf, conditionsOf, detailFieldsOf, isUnredacted, toManifest } from './objects/portrait.js'
 export { yamlOf } from './objects/yaml.js'
 export { type Ballot, type Campaign, findCampaigns, type VotingRound } from './raft/election.js'
 export { memberName } from './raft/raft-members.js'
@@ -75,18 +84,9 @@ export { countFoldedMessages } from './sequence/folding.js'
 export type { ActorRow, FoldRow, MessageRow, SequenceRow } from './sequence/rows.js'
 export { buildSequence, type Sequence, type SequenceOptions } from './sequence/sequence.js'
 export { isClientPort } from './short-names.js'
-export {
-  areAllApiserversDown,
-  type ComponentView,
-  formatPodCounts,
-  type MachineView,
-  machineListAt,
-  needsAttention,
-  type PodView
-} from './stage.js'
-export { isRuntimeMessage, isUserActor, verdictAt } from './story/own-actors.js'
 export { healthOf, problemsAt, quorumSubject, worstHealthOf } from './story/problems.js'
 export type { Sentence } from './story/sentences.js'
 export { Story } from './story/story.js'
 export { currentSentenceIndex, findAdjacentSentence, markPaths, snapToMark, type TimeWindow, windowContaining } from './story/time-marks.js'
+export { isRuntimeMessage, isUserActor, verdictAt } from './story/user-actors.js'
 export { isStuck, type WatchedResource, type Watcher, watchesAt } from './watches/watches.js'

@@ -2,8 +2,8 @@
 
 import { useState } from 'preact/hooks'
 import { textLengthMax } from '../actions/index.js'
+import type { DashboardState, Notice } from './dashboard-state.js'
 import { examples } from './examples.js'
-import type { DashboardState, Notice } from './play.js'
 
 export function Editor({ dashboard }: { readonly dashboard: DashboardState }) {
   const [isBusy, setBusy] = useState(false)

@@ -15,7 +15,7 @@ import {
 } from '../../faults/index.js'
 import { faultNames } from '../../user-actors/index.js'
 import { type FaultTargetKind, faultsFor, readAction } from '../actions/index.js'
-import type { DashboardState } from './play.js'
+import type { DashboardState } from './dashboard-state.js'
 
 export interface FaultFormProps {
   readonly dashboard: DashboardState

@@ -1,7 +1,7 @@
 // The header: the cluster's name, the displayed time and the speed controls.
 
 import { formatDisplayTime } from './clock.js'
-import type { DashboardState } from './play.js'
+import type { DashboardState } from './dashboard-state.js'
 import { nextTheme, theme } from './theme.js'
 import { TraceFileChooser } from './welcome.js'
 

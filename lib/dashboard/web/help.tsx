@@ -1,7 +1,7 @@
 // The help panel: a legend of colours and symbols, and the keyboard shortcuts.
 
+import type { DashboardState } from './dashboard-state.js'
 import { shortcutsFor } from './keyboard.js'
-import type { DashboardState } from './play.js'
 
 const clusterLegend: readonly (readonly [className: string, sign: string, meaning: string])[] = [
   ['part store leads', 'store', 'is the leader'],

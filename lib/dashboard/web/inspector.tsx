@@ -14,10 +14,10 @@ import {
   machineOf,
   summarizeActor
 } from '../views/index.js'
-import { actorSubject, ExternalNodeFaults, FaultButtons, machineSubject } from './breaking.js'
-import { useThrottled } from './calm.js'
 import { formatDisplayTime } from './clock.js'
-import type { DashboardState } from './play.js'
+import type { DashboardState } from './dashboard-state.js'
+import { actorSubject, ExternalNodeFaults, FaultButtons, machineSubject } from './fault-buttons.js'
+import { useThrottled } from './throttled-signal.js'
 
 export function Inspector({ dashboard }: { readonly dashboard: DashboardState }) {
   const selected = dashboard.selection.value

@@ -1,6 +1,6 @@
 // The global keyboard shortcuts. They do not apply while the user is typing or when the focused element handles the key.
 
-import type { DashboardState } from './play.js'
+import type { DashboardState } from './dashboard-state.js'
 import { viewsOf } from './views/index.js'
 
 interface Shortcut {

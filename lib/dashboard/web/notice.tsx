@@ -1,7 +1,7 @@
 // Shows the result of the last action for a few seconds. An error stays until the user closes it.
 
 import { useEffect } from 'preact/hooks'
-import type { DashboardState } from './play.js'
+import type { DashboardState } from './dashboard-state.js'
 
 const displayMs = 8000
 

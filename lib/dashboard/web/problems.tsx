@@ -1,8 +1,8 @@
 // Shows the problems at the displayed time. A lost quorum gets a banner, and other problems appear below the machine list.
 
 import { abbreviateLongWords, type Problem, problemsAt, quorumSubject } from '../views/index.js'
-import { useThrottled } from './calm.js'
-import type { DashboardState } from './play.js'
+import type { DashboardState } from './dashboard-state.js'
+import { useThrottled } from './throttled-signal.js'
 
 const displayedMax = 6
 

@@ -3,9 +3,9 @@
 import type { RefObject } from 'preact'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { abbreviateLongWords, currentSentenceIndex, type Sentence } from '../views/index.js'
-import { useThrottled } from './calm.js'
 import { formatDisplayTime } from './clock.js'
-import type { DashboardState } from './play.js'
+import type { DashboardState } from './dashboard-state.js'
+import { useThrottled } from './throttled-signal.js'
 
 const renderedMax = 200 // Only this many events around the current one are rendered.
 const collapsedLines = 5

@@ -1,7 +1,7 @@
 // Selects the light or dark theme, from the system setting or the user's choice.
 
 import { computed, type ReadonlySignal, type Signal, signal } from '@preact/signals'
-import { loadPreference, savePreference } from './memory.js'
+import { loadPreference, savePreference } from './preferences.js'
 
 type Theme = 'system' | 'light' | 'dark'
 const themes: readonly Theme[] = ['system', 'light', 'dark']

@@ -2,9 +2,9 @@
 
 import type { VerdictRecord } from '../../runtime/trace/index.js'
 import { verdictAt } from '../views/index.js'
-import { useThrottled } from './calm.js'
 import { formatDisplayTime } from './clock.js'
-import type { DashboardState } from './play.js'
+import type { DashboardState } from './dashboard-state.js'
+import { useThrottled } from './throttled-signal.js'
 
 /** The banner is empty while the sequence diagram is visible, because that ends with the violation. */
 export function VerdictBanner({ dashboard }: { readonly dashboard: DashboardState }) {

@@ -1,9 +1,9 @@
 // Lists the differences between a state and the reference, ignoring masked values.
 
+import type { NormalizedState } from './normalized-state.js'
 import type { StateDifference } from './oracle.js'
+import type { RecordedStep } from './recorded-run.js'
 import type { ExpectedStep, Reference } from './reference.js'
-import type { RecordedStep } from './run.js'
-import type { NormalizedState } from './state.js'
 
 export function differencesOf(
   { maskedFields }: Reference,

@@ -3,12 +3,12 @@
 // without it.
 
 import { firstLines } from '../../runtime/std/index.js'
-import { type Anomaly, findAnomalies, phaseMatchesReference } from './alarms.js'
+import { type Anomaly, findAnomalies, phaseMatchesReference } from './anomalies.js'
 import { type OracleName, type Symptom, symptomRanks } from './oracle.js'
 import type { Plan } from './plan.js'
+import type { RecordedRun } from './recorded-run.js'
 import type { Reference } from './reference.js'
-import type { RecordedRun } from './run.js'
-import { type IdGeneralizer, idGeneralizerFor } from './siblings.js'
+import { type IdGeneralizer, idGeneralizerFor } from './sibling-objects.js'
 
 export interface ConfirmationRuns {
   /** The run in which the anomaly first appeared. */

@@ -4,12 +4,12 @@
 // bug is an outlier and is ignored.
 
 import { addToMultimap, firstLines } from '../../runtime/std/index.js'
-import { findStatusCounters } from './counters.js'
+import { emptyNormalizationRules, type NormalizationRules, NormalizedRun } from './normalized-run.js'
+import { isProgressField, type NormalizedState } from './normalized-state.js'
 import type { StateDifference } from './oracle.js'
-import { learnWildcardPatterns, matchWildcards } from './patterns.js'
-import { emptyNormalizationRules, type NormalizationRules, NormalizedRun } from './reading.js'
-import type { RecordedRun, RecordedStep } from './run.js'
-import { isProgressField, type NormalizedState } from './state.js'
+import type { RecordedRun, RecordedStep } from './recorded-run.js'
+import { findStatusCounters } from './status-counters.js'
+import { learnWildcardPatterns, matchWildcards } from './wildcard-patterns.js'
 
 export interface Reference {
   /** The complete runs that agree. */

@@ -5,8 +5,8 @@
 
 import { formatCount } from '../../runtime/std/index.js'
 import type { Finding, ReproductionCount } from './findings.js'
+import type { PermissionReport } from './permissions.js'
 import type { Plan } from './plan.js'
-import type { PermissionReport } from './rights.js'
 
 export interface Report {
   /** `failed` means that there are findings. `error` means that there is no verdict, and `doubts` or `error` explains why. */

@@ -5,8 +5,8 @@
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import { formatTraceLine, redactSecret, type TracedObject, type TraceRecord, traceVersion } from '../../runtime/trace/index.js'
 import type { Finding } from './findings.js'
-import { NameNormalizer, noNamePatterns } from './names.js'
-import { phasesOf, type RecordedRun, type StoreChange, type TimelineMark } from './run.js'
+import { NameNormalizer, noNamePatterns } from './name-normalizer.js'
+import { phasesOf, type RecordedRun, type StoreChange, type TimelineMark } from './recorded-run.js'
 
 const apiServerAddress = 'control-0/apiserver'
 const methods: Readonly<Record<string, string>> = { create: 'POST', update: 'PUT', patch: 'PATCH', get: 'GET', list: 'GET', watch: 'GET' }

@@ -26,8 +26,8 @@ import { runExploration } from './exploration.js'
 import { ExploreError } from './explore-error.js'
 import { writeFindingFiles } from './finding-files.js'
 import type { ExploreProgress } from './options.js'
+import { type ExploreStep, readWorkload, type Workload } from './read-workload.js'
 import { ReferenceCache } from './reference-cache.js'
-import { type ExploreStep, readWorkload, type Workload } from './steps.js'
 
 /** See docs/reference/explore.md for details on each option. */
 export interface ExploreOptions

@@ -4,13 +4,13 @@ import { matchesGlob } from '../../runtime/std/index.js'
 import type { KubernetesObject, RuleHandle } from '../../testing/index.js'
 import { type DriftTarget, type Plan, type PlanKind, qualifiedResourceOf, stepsUser } from '../analysis/index.js'
 import { type ApiRuleOptions, addRule, addWriteRule, recordFiredAtRequest, staleCacheMs } from './fault-rules.js'
+import { waitUntilQuiet } from './idle-detection.js'
 import { causeConflict, failRead, loseResponseWithLaggingWatch } from './request-faults.js'
+import { deleteIfExists } from './run-steps.js'
 import { foregroundResources, type StepRunner } from './runner.js'
-import { deleteIfExists } from './script.js'
 import { waitUntilIdle } from './step-waits.js'
 import { passIdleTime, silenceWatches } from './time-faults.js'
 import { runUpgrade } from './upgrade.js'
-import { waitUntilQuiet } from './wait.js'
 
 type RunFault = (runner: StepRunner, plan: Plan) => Promise<unknown>
 

@@ -3,8 +3,8 @@
 import type { SkipParams, SkipReply } from '../../cluster/index.js'
 import { callControl, controlSocketPath } from '../../io/control/node/index.js'
 import type { RunningCluster } from '../../testing/index.js'
-import type { ClusterRecorder } from './recorder.js'
-import type { OperatorSupervisor } from './supervision.js'
+import type { ClusterRecorder } from './cluster-recorder.js'
+import type { OperatorSupervisor } from './operator-supervisor.js'
 
 /** Calls are kept short, because the runner must react to its faults and to an abort. */
 const callMs = 300

@@ -11,8 +11,8 @@ import {
   type RunPhase,
   type TimelineMark
 } from '../analysis/index.js'
+import type { ClusterRecorder, RecorderPosition } from './cluster-recorder.js'
 import type { SearchOptions, WorkloadStep } from './options.js'
-import type { ClusterRecorder, RecorderPosition } from './recorder.js'
 
 export interface RunSpec {
   readonly plan?: Plan

@@ -2,15 +2,15 @@
 
 import { fetchOpenRequests, type Program, type RuleHandle, type RunningCluster } from '../../testing/index.js'
 import { qualifiedResourceOf, type RecordedRun, type RecordedStep, stateFingerprint } from '../analysis/index.js'
+import type { ClusterRecorder } from './cluster-recorder.js'
+import type { RunState } from './idle-detection.js'
+import { OperatorSupervisor } from './operator-supervisor.js'
 import type { SearchOptions } from './options.js'
 import { isInternalFailure } from './overload.js'
-import type { ClusterRecorder } from './recorder.js'
 import { RunClock } from './run-clock.js'
 import { hasActed, RunRecord, type RunSpec } from './run-record.js'
-import { applyStepWithRetries, closingSteps, type RunStep, userSteps } from './script.js'
+import { applyStepWithRetries, closingSteps, type RunStep, userSteps } from './run-steps.js'
 import { startMsMin, waitAfterRestart, waitForLateWrites, waitForNextSecond, waitForStepEnd } from './step-waits.js'
-import { OperatorSupervisor } from './supervision.js'
-import type { RunState } from './wait.js'
 
 export interface RunEnvironment {
   readonly cluster: RunningCluster

@@ -11,13 +11,13 @@ import {
   recoveryTimeoutFor,
   usualTimerMsMax
 } from '../analysis/index.js'
+import { AnomalyConfirmer, type TrialRunner } from './anomaly-confirmation.js'
+import type { ClusterPool, JobPriority } from './cluster-pool.js'
 import { summarizeError } from './explore-error.js'
-import type { LateWrite, LearnedReference } from './learning.js'
 import type { PlanResult, SearchOptions } from './options.js'
-import type { ClusterPool, JobPriority } from './pool.js'
+import type { LateWrite, LearnedReference } from './reference-learning.js'
 import type { RunSpec } from './run-record.js'
 import { lateWritesMax } from './step-waits.js'
-import { AnomalyConfirmer, type TrialRunner } from './trials.js'
 import type { UpdatePlan } from './updates/update-plans.js'
 import { UpdateTrials } from './updates/update-trials.js'
 import type { RunResult } from './worker.js'

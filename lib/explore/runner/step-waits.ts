@@ -1,9 +1,9 @@
 // Decides how long a run waits. A step passes as soon as the cluster is idle and matches the reference, so only a difference costs time.
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { type IdleWaitOptions, type RunState, waitUntilQuiet } from './idle-detection.js'
+import type { OperatorSupervisor } from './operator-supervisor.js'
 import { hasActed, type RunSpec } from './run-record.js'
-import type { OperatorSupervisor } from './supervision.js'
-import { type IdleWaitOptions, type RunState, waitUntilQuiet } from './wait.js'
 
 interface ActiveRun extends RunState {
   readonly spec: RunSpec

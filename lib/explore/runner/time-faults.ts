@@ -1,9 +1,9 @@
 // Implements the plans that need the operator to follow the cluster's clock.
 
 import { findAnomalies, type Reference } from '../analysis/index.js'
+import { waitUntilQuiet } from './idle-detection.js'
 import { foregroundResources, type StepRunner } from './runner.js'
 import { waitUntilIdle } from './step-waits.js'
-import { waitUntilQuiet } from './wait.js'
 
 const restDefaultMs = 86_400_000
 const stepsPerRest = 100

@@ -4,10 +4,10 @@
 
 import type { Plan } from '../analysis/index.js'
 import { ExploreError } from './explore-error.js'
+import { waitUntilQuiet } from './idle-detection.js'
 import { hasActed } from './run-record.js'
 import type { StepRunner } from './runner.js'
 import { startMsMin } from './step-waits.js'
-import { waitUntilQuiet } from './wait.js'
 
 /** The idle time after which a step counts as finished. It is the same as in the first runs of the new version. */
 const quietMs = 3_000

@@ -4,9 +4,9 @@
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import { type Program, type RunningCluster, type StartOptions, startCluster } from '../../testing/index.js'
 import type { RecordedRun } from '../analysis/index.js'
+import { type Baseline, ClusterRecorder, fetchBaseline } from './cluster-recorder.js'
 import { faultRunners } from './faults.js'
 import type { SearchOptions } from './options.js'
-import { type Baseline, ClusterRecorder, fetchBaseline } from './recorder.js'
 import type { RunSpec } from './run-record.js'
 import { type RunEnvironment, StepRunner } from './runner.js'
 

@@ -4,9 +4,9 @@ import type { ApiRule } from '../../kubernetes/apiserver/index.js'
 import { type KindNames, kabukiGroup, names } from '../../kubernetes/names/index.js'
 import { type FaultBase, FaultError } from '../fault.js'
 import type { FaultKind } from '../kind.js'
+import { formatNames, formatUntil } from '../messages.js'
 import { camelCase, type FaultOption, formatExactDuration, formatPercent } from '../options.js'
 import { runtimeWarnings } from '../warnings.js'
-import { formatNames, formatUntil } from '../words.js'
 
 export interface ApiFaultOptions {
   readonly user?: string

@@ -6,10 +6,10 @@
 
 import { machineOf } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
+import { addEffect } from '../component-conditions.js'
 import type { FaultKind, ResolvedFault } from '../kind.js'
-import { addEffect } from '../part-conditions.js'
 import type { ComponentInfo, FaultTopology } from '../targets/topology.js'
-import { describeDisks, diskRejection, storeMembersOf } from './disk-options.js'
+import { describeDisks, diskRejection, storeMembersOf } from './disk-faults.js'
 
 export const corruptDisk: FaultKind<'corrupt-disk', { readonly acceptLoss?: boolean }> = {
   name: 'corrupt-disk',

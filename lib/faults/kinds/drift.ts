@@ -4,7 +4,7 @@ import { getOwn, setOwn } from '../../runtime/std/index.js'
 import { clamp } from '../conditions.js'
 import { FaultError } from '../fault.js'
 import type { FaultKind } from '../kind.js'
-import { formatNames, formatUntil } from '../words.js'
+import { formatNames, formatUntil } from '../messages.js'
 import { clockRateMax, clockRateMin } from './clock-limits.js'
 import { clockWarnings } from './clock-warnings.js'
 

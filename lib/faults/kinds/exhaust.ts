@@ -3,8 +3,8 @@
 import type { StarvedResource } from '../../kubernetes/kubelet/index.js'
 import { getOwn, setOwn } from '../../runtime/std/index.js'
 import type { FaultKind } from '../kind.js'
+import { formatLines, formatUntil } from '../messages.js'
 import { runtimeWarnings } from '../warnings.js'
-import { formatLines, formatUntil } from '../words.js'
 
 export const exhaust: FaultKind<'exhaust'> = {
   name: 'exhaust',

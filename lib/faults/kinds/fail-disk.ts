@@ -2,9 +2,9 @@
 
 import { combineProbabilities } from '../conditions.js'
 import type { FaultKind } from '../kind.js'
+import { formatUntil } from '../messages.js'
 import { formatPercent } from '../options.js'
-import { formatUntil } from '../words.js'
-import { addDiskConditions, describeDisks, diskRejection } from './disk-options.js'
+import { addDiskConditions, describeDisks, diskRejection } from './disk-faults.js'
 
 export const failDisk: FaultKind<'fail-disk', { readonly share: number }> = {
   name: 'fail-disk',

@@ -1,10 +1,10 @@
 // The `fail-probe` fault makes one probe of a pod's containers fail every time. The probe's period and threshold still apply.
 
 import type { FaultKind } from '../kind.js'
+import { formatUntil } from '../messages.js'
 import type { ContainerInfo } from '../targets/topology.js'
 import { podWarnings } from '../warnings.js'
-import { formatUntil } from '../words.js'
-import { addPodConditions, type ContainerFilter, container, describePodTargets, podsRejection, selectedContainers } from './pod-options.js'
+import { addPodConditions, type ContainerFilter, container, describePodTargets, podsRejection, selectedContainers } from './pod-faults.js'
 
 type Probe = ContainerInfo['probes'][number]
 

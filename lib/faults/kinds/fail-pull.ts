@@ -1,7 +1,7 @@
 // The `fail-pull` fault simulates a registry outage with no cached images. Running containers are unaffected until they restart.
 
 import type { FaultKind } from '../kind.js'
-import { formatUntil } from '../words.js'
+import { formatUntil } from '../messages.js'
 import {
   addPodConditions,
   type ContainerFilter,
@@ -10,7 +10,7 @@ import {
   describePodTargets,
   podsRejection,
   selectedContainers
-} from './pod-options.js'
+} from './pod-faults.js'
 
 export const failPull: FaultKind<'fail-pull', ContainerFilter> = {
   name: 'fail-pull',

@@ -1,8 +1,8 @@
 // The `fill-disk` fault leaves a store member no free space. The member raises the NOSPACE alarm and gives up leadership.
 
 import type { FaultKind } from '../kind.js'
-import { formatUntil } from '../words.js'
-import { addDiskConditions, describeDisks, diskRejection } from './disk-options.js'
+import { formatUntil } from '../messages.js'
+import { addDiskConditions, describeDisks, diskRejection } from './disk-faults.js'
 
 export const fillDisk: FaultKind<'fill-disk'> = {
   name: 'fill-disk',

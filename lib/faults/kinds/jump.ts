@@ -2,7 +2,7 @@
 
 import { formatDuration, getOwn, setOwn } from '../../runtime/std/index.js'
 import type { FaultKind } from '../kind.js'
-import { formatNames, formatUntil } from '../words.js'
+import { formatNames, formatUntil } from '../messages.js'
 import { clockOffsetMsMax } from './clock-limits.js'
 import { clockWarnings } from './clock-warnings.js'
 

@@ -3,12 +3,12 @@
 
 import { machineOf } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
+import { actorsIn, addEffect } from '../component-conditions.js'
 import type { HostAction } from '../host.js'
 import type { FaultKind, ResolvedFault } from '../kind.js'
-import { actorsIn, addEffect } from '../part-conditions.js'
+import { formatLines } from '../messages.js'
 import type { FaultTopology } from '../targets/topology.js'
 import { podWarnings, runtimeWarnings } from '../warnings.js'
-import { formatLines } from '../words.js'
 import {
   addPodConditions,
   type ContainerFilter,
@@ -19,7 +19,7 @@ import {
   notRunningRejection,
   podsRejection,
   runningPodsOf
-} from './pod-options.js'
+} from './pod-faults.js'
 import { proxyWarnings } from './proxy-warnings.js'
 
 export interface KillOptions extends ContainerFilter {

@@ -2,9 +2,9 @@
 
 import type { FaultBase } from '../fault.js'
 import type { FaultKind } from '../kind.js'
+import { formatSides, formatUntil } from '../messages.js'
 import { type FaultOption, formatPercent } from '../options.js'
 import { addLinkConditions } from '../traffic.js'
-import { formatSides, formatUntil } from '../words.js'
 import { datagramWarnings, linkWarnings } from './link-warnings.js'
 
 export interface OneWayOptions {

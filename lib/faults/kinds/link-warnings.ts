@@ -1,11 +1,11 @@
 // Warnings about traffic that link faults cannot affect.
 
 import type { AffectedTargets, ResolvedFault } from '../kind.js'
+import { formatNames } from '../messages.js'
 import { podKeyOf, selectionMatcher } from '../targets/pods.js'
 import type { FaultTopology } from '../targets/topology.js'
 import { isPodLink } from '../traffic.js'
 import { podWarnings, runtimeWarnings } from '../warnings.js'
-import { formatNames } from '../words.js'
 
 export function linkWarnings({ hit }: ResolvedFault, topology: FaultTopology): string[] {
   const onHostNetwork = hit.pods.filter(({ hostNetwork }) => hostNetwork === true)

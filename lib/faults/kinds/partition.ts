@@ -2,8 +2,8 @@
 // the fault is healed or they time out.
 
 import type { FaultKind } from '../kind.js'
+import { durationSuffix, formatSides } from '../messages.js'
 import { addLinkConditions, isPodLink } from '../traffic.js'
-import { durationSuffix, formatSides } from '../words.js'
 import { type OneWayOptions, oneWay } from './link-options.js'
 import { linkWarnings } from './link-warnings.js'
 

@@ -2,10 +2,10 @@
 // its kubelet, which also freezes the containers that start while the fault is active.
 
 import { formatDuration } from '../../runtime/std/index.js'
+import { addEffect } from '../component-conditions.js'
 import type { HostAction } from '../host.js'
 import type { FaultKind } from '../kind.js'
-import { addEffect } from '../part-conditions.js'
-import { formatLines } from '../words.js'
+import { formatLines } from '../messages.js'
 import {
   addPodConditions,
   type ContainerFilter,
@@ -16,7 +16,7 @@ import {
   notRunningRejection,
   podsRejection,
   runningPodsOf
-} from './pod-options.js'
+} from './pod-faults.js'
 import { proxyWarnings } from './proxy-warnings.js'
 
 export const pause: FaultKind<'pause', ContainerFilter> = {

@@ -1,4 +1,4 @@
-// `release` lets requests and watches that are held by API rules continue. The rules stay active. It is implemented in `mending.ts`.
+// `release` lets requests and watches that are held by API rules continue. The rules stay active. It is implemented in `healing.ts`.
 
 import type { FaultKind } from '../kind.js'
 

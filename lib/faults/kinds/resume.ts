@@ -1,4 +1,4 @@
-// `resume` unpauses a target, or restarts one that was kept down. It is implemented in `mending.ts`.
+// `resume` unpauses a target, or restarts one that was kept down. It is implemented in `healing.ts`.
 
 import type { FaultKind } from '../kind.js'
 

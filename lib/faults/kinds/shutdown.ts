@@ -3,11 +3,11 @@
 
 import type { ShutdownGrace } from '../../kubernetes/kubelet/index.js'
 import { formatDuration, getOwn, parseDuration, setOwn } from '../../runtime/std/index.js'
+import { addEffect } from '../component-conditions.js'
 import type { FaultKind } from '../kind.js'
 import { totalGraceSeconds } from '../kubelet-conditions.js'
+import { formatLines } from '../messages.js'
 import { throwExpected } from '../options.js'
-import { addEffect } from '../part-conditions.js'
-import { formatLines } from '../words.js'
 
 /** The example from upstream's documentation is 30 s in total, of which 10 s are for critical pods. */
 const gracesDefault: readonly ShutdownGrace[] = [

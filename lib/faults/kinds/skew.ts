@@ -4,7 +4,7 @@ import { formatDuration, getOwn, setOwn } from '../../runtime/std/index.js'
 import { clamp } from '../conditions.js'
 import { FaultError } from '../fault.js'
 import type { FaultKind } from '../kind.js'
-import { formatNames, formatUntil } from '../words.js'
+import { formatNames, formatUntil } from '../messages.js'
 import { clockOffsetMsMax } from './clock-limits.js'
 import { clockWarnings } from './clock-warnings.js'
 

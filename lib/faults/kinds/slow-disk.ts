@@ -2,8 +2,8 @@
 
 import { formatDuration } from '../../runtime/std/index.js'
 import type { FaultKind } from '../kind.js'
-import { formatUntil } from '../words.js'
-import { addDiskConditions, describeDisks, diskRejection } from './disk-options.js'
+import { formatUntil } from '../messages.js'
+import { addDiskConditions, describeDisks, diskRejection } from './disk-faults.js'
 
 /** The delay is limited because healing the fault does not shorten a save that is already in progress. */
 const delayMsMax = 10_000

@@ -2,9 +2,9 @@
 
 import { formatDuration } from '../../runtime/std/index.js'
 import type { FaultKind } from '../kind.js'
+import { durationSuffix, formatLinkEnds, formatSides } from '../messages.js'
 import { durationMsMax } from '../options.js'
 import { addLinkConditions } from '../traffic.js'
-import { durationSuffix, formatLinkEnds, formatSides } from '../words.js'
 import { type OneWayOptions, oneWay } from './link-options.js'
 import { linkWarnings } from './link-warnings.js'
 

@@ -1,7 +1,7 @@
 // The `terminate` fault deletes a node's cloud instance and its disk.
 
+import { addEffect } from '../component-conditions.js'
 import type { FaultKind } from '../kind.js'
-import { addEffect } from '../part-conditions.js'
 
 export const terminate: FaultKind<'terminate'> = {
   name: 'terminate',

@@ -4,7 +4,7 @@ import type { ApiRule } from '../../kubernetes/apiserver/index.js'
 import { ask } from '../../runtime/actor/index.js'
 import type { SimClient, World } from '../../runtime/sim/index.js'
 import { apiserversOf, type FaultHitCounts, type HostResult, RuleCounter, ruleCounterAddress } from '../index.js'
-import type { PlannedMachine } from './cast.js'
+import type { PlannedMachine } from './cluster-spec.js'
 import { deferFlow } from './virtual-steps.js'
 
 const replyTimeoutMs = 30_000

@@ -23,9 +23,9 @@ import {
   type TopologyQuery
 } from '../index.js'
 import { SimulatedApiRules } from './api-rules.js'
-import { type PlannedMachine, type SimulatedClusterSpec, supervisorOf } from './cast.js'
+import { type PlannedMachine, type SimulatedClusterSpec, supervisorOf } from './cluster-spec.js'
+import { SimulatedComponentFaults } from './component-faults.js'
 import { corruptMemberLog, setDisks } from './disks.js'
-import { SimulatedComponentFaults } from './parts.js'
 import { componentsOf, machinesOf } from './topology.js'
 import { deferFlow, runSteps } from './virtual-steps.js'
 

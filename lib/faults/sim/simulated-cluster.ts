@@ -22,7 +22,7 @@ import {
   Injector,
   NoLeaderError
 } from '../index.js'
-import type { SimulatedClusterSpec } from './cast.js'
+import type { SimulatedClusterSpec } from './cluster-spec.js'
 import { SimulatedHost } from './host.js'
 import { runSteps } from './virtual-steps.js'
 

@@ -3,7 +3,7 @@
 import { type ActorFacts, machineOf } from '../../runtime/actor/index.js'
 import type { World } from '../../runtime/sim/index.js'
 import type { ComponentInfo, MachineInfo } from '../index.js'
-import type { PlannedChild, PlannedMachine, SimulatedClusterSpec } from './cast.js'
+import type { PlannedChild, PlannedMachine, SimulatedClusterSpec } from './cluster-spec.js'
 
 const managerRole = 'controller-manager'
 const electedRoles = ['store', 'scheduler', managerRole]

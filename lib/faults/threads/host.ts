@@ -12,7 +12,7 @@ import {
   needsRunningTarget,
   type TopologyQuery
 } from '../index.js'
-import { ComponentFaults } from './parts.js'
+import { ComponentFaults } from './component-faults.js'
 import { runSteps } from './real-steps.js'
 import type { ThreadsHostOptions } from './targets.js'
 
@@ -53,13 +53,11 @@ export class ThreadsHost implements FaultHost {
     const { components } = this
     return {
       machines: components.targets.machines().map(name => ({ name, isNode: false, hasDisk: true })),
-      parts: components.targets
-        .parts()
-        .map(component => ({
-          ...components.targets.placeOf(component),
-          role: component.actor,
-          state: components.stateOf(component.address)
-        })),
+      parts: components.targets.parts().map(component => ({
+        ...components.targets.placeOf(component),
+        role: component.actor,
+        state: components.stateOf(component.address)
+      })),
       pods: []
     }
   }

@@ -2,7 +2,7 @@
 
 export { Chaos, type KillOptions } from './chaos.js'
 export type { ChaosOptions } from './chaos-options.js'
+export type { ComponentFaults } from './component-faults.js'
 export { type ConditionAppliers, ThreadsHost } from './host.js'
-export type { ComponentFaults } from './parts.js'
 export { runSteps } from './real-steps.js'
 export type { Targets, ThreadsHostOptions } from './targets.js'

@@ -45,7 +45,7 @@ export interface HttpListenOptions extends ServerOptions {
    */
   readonly upgrades?: true
   /**
-   * Applies strict limits (`strangers.ts`) to connections from other machines, until a client certificate is accepted
+   * Applies strict limits (`unauthenticated-connections.ts`) to connections from other machines, until a client certificate is accepted
    * or the owner sends `authenticated`.
    */
   readonly awaitsProof?: true

@@ -10,7 +10,7 @@ import { isMainThread } from 'node:worker_threads'
 import { type LinkCondition, outside } from '../../runtime/actor/index.js'
 import { type FaultBypass, isGateway } from '../sockets/index.js'
 import { type AddressTable, loopback } from './address-table.js'
-import { applyFaultsToAccepted, dropsAllTraffic, type RouteConditions } from './faulty-traffic.js'
+import { applyFaultsToAccepted, dropsAllTraffic, type RouteConditions } from './link-faults.js'
 import type { Network } from './network.js'
 import { bypassName } from './routes.js'
 

@@ -3,9 +3,10 @@
 export { AddressTable, addressTableBytes, loopback } from './address-table.js'
 export { allowHostPorts } from './allowed-ports.js'
 export { bind, type TryBind } from './bind.js'
-export { applyFaultsToDatagram, applyFaultsToOutgoing, type RouteConditions } from './faulty-traffic.js'
-export { publishExternalMachines } from './foreign-machines.js'
+export { publishExternalMachines } from './external-machines.js'
+export { encodeHeaders, readHeaderFields } from './header-encoding.js'
 export { octetFirst, octetLast } from './host-addresses.js'
+export { connectionOptionsFor, type ExposedListener, serveOnHost } from './host-exposure.js'
 export {
   dialHost,
   type HostListenRequest,
@@ -17,9 +18,9 @@ export {
   runOnHost,
   useRelay
 } from './host-relay.js'
-export { encodeHeaders, readHeaderFields } from './http-fields.js'
-export { joinSockets, joinStreams, resetSocket } from './join.js'
-export { Listeners, registerListener, resetLimits, trackConnections, unregisterListener } from './listening.js'
+export { joinSockets, joinStreams, resetSocket } from './join-streams.js'
+export { applyFaultsToDatagram, applyFaultsToOutgoing, type RouteConditions } from './link-faults.js'
+export { Listeners, registerListener, resetLimits, trackConnections, unregisterListener } from './listeners.js'
 export {
   type ApplyFaults,
   connectTimeoutMs,
@@ -36,9 +37,8 @@ export {
   setFirewall,
   socketError
 } from './network.js'
-export { connectionOptionsFor, type ExposedListener, serveOnHost } from './on-host.js'
 export { afterPartition, synTimeoutMs } from './partitions.js'
 export { type ClaimedPort, claimProgramPort, holdUdpPort, isPortFree } from './port-claims.js'
 export { assignmentName, bypassName, publishServerMachines, trafficName } from './routes.js'
 export { verifyPeerChain } from './signature-chain.js'
-export { normalizeCertificateError, tlsOptionsFor } from './trust.js'
+export { normalizeCertificateError, tlsOptionsFor } from './tls-trust.js'

@@ -21,13 +21,13 @@ import {
 } from '../sockets/index.js'
 import { AddressTable, internalClientAddress, isLoopback, loopback } from './address-table.js'
 import { resolveHostAlias } from './allowed-ports.js'
-import { applyFaultsToAccepted, applyFaultsToOutgoing, dropsAllTraffic, type RouteConditions } from './faulty-traffic.js'
 import { isHostAddress, isInClaimableRange, isLocalhost } from './host-addresses.js'
 import { applyFaultsToHostClient, isLoopbackPod, watchHostClients } from './host-clients.js'
 import { connectToHost, hasOwnNetwork } from './host-relay.js'
+import { applyFaultsToAccepted, applyFaultsToOutgoing, dropsAllTraffic, type RouteConditions } from './link-faults.js'
 import { afterDelay, afterPartition, synTimeoutMs } from './partitions.js'
 import { Routes } from './routes.js'
-import { hasWildcardListener } from './wildcard.js'
+import { hasWildcardListener } from './wildcard-listeners.js'
 
 /** Timeout for a dial. Waiting longer is pointless on loopback, except for a partition. */
 export const connectTimeoutMs = 5000

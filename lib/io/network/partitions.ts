@@ -2,7 +2,7 @@
 
 import type * as net from 'node:net'
 import type { PortServices } from '../../runtime/threads/index.js'
-import type { RouteConditions } from './faulty-traffic.js'
+import type { RouteConditions } from './link-faults.js'
 
 /** How long Linux tries to connect (net.ipv4.tcp_syn_retries). */
 export const synTimeoutMs = 127_000

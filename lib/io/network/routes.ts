@@ -7,9 +7,9 @@ import { joinHostPort, parseIp } from '../../runtime/std/index.js'
 import { linkConditionsOf, noFaults, type PortServices } from '../../runtime/threads/index.js'
 import { type Destination, noPodTraffic, type PodTraffic } from '../sockets/index.js'
 import type { AddressTable } from './address-table.js'
-import { dropsAllTraffic, type RouteConditions } from './faulty-traffic.js'
-import { findExternalMachine } from './foreign-machines.js'
+import { findExternalMachine } from './external-machines.js'
 import { isInClaimableRange, isLocalhost } from './host-addresses.js'
+import { dropsAllTraffic, type RouteConditions } from './link-faults.js'
 
 /** The name under which the `PodTraffic` is published. */
 export const trafficName = 'pod traffic'

@@ -1,6 +1,6 @@
 // Exports the sockets port, which provides TCP, UDP and HTTP requests.
 
-export { formatFetchError } from './fetch-fault.js'
+export { formatFetchError } from './fetch-error.js'
 export {
   type AddressBlock,
   cidrContains,
@@ -25,8 +25,8 @@ export {
   remappedPortMessage,
   unavailableAddressMessage
 } from './host-port.js'
-export type { ListeningProtocol, ServerOptions } from './listening.js'
 export type { NatRule, NatTarget, NatUpdate } from './nat.js'
 export { type AddressAssignment, type FaultBypass, noPodTraffic, type PodTraffic } from './pod-traffic.js'
 export * from './protocol.js'
+export type { ListeningProtocol, ServerOptions } from './server-options.js'
 export { type SimulatedServer, SimulatedSockets } from './sim.js'

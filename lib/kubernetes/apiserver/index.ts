@@ -6,14 +6,20 @@ export { type AuditPolicy, parseAuditPolicy } from './audit/policy.js'
 export { type IssuerSettings, parseAuthenticationConfig } from './authentication/configuration.js'
 export { parseTokenFile, type StaticToken } from './authentication/token-file.js'
 export { parseAuthorizationConfig } from './authorization/configuration.js'
-export type { ApiFaults, ApiRule, RuleCounterProtocol } from './context/api-rule.js'
+export type { ApiFaults, ApiRule, RuleCounterProtocol } from './context/api-fault-rule.js'
 export type { ServerProtocol, ServerTimer } from './context/context.js'
 export type { HistoryEntry, HistoryProtocol, OpenRequest, RecordedRequest, RequestAttributes } from './context/history-entry.js'
 export type { ApiserverSettings, ServerOptions } from './options.js'
-export type { ConfiguredServer } from './remote/configured.js'
+export type { ConfiguredServer } from './remote/configured-server-client.js'
 export { ApiServer } from './server.js'
 export { type ApiServerStartupOptions, runApiServerStartup } from './startup.js'
 export { type EncryptedResources, parseEncryptionConfig } from './storage/encryption/configuration.js'
 export { StoreClient } from './storage/store-client.js'
 export { discoverStores } from './storage/store-discovery.js'
-export type { KabukiApiRejection, KabukiApiRequest, KabukiApiResponse, KabukiObject, KabukiObjectChange } from './virtual/own/protocol.js'
+export type {
+  KabukiApiRejection,
+  KabukiApiRequest,
+  KabukiApiResponse,
+  KabukiObject,
+  KabukiObjectChange
+} from './virtual/kabuki-group/protocol.js'

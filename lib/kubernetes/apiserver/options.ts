@@ -1,4 +1,4 @@
-// Defines all options of an apiserver. No subfolder imports them, because `assembly.ts` passes each component only what it needs.
+// Defines all options of an apiserver. No subfolder imports them, because `components.ts` passes each component only what it needs.
 
 import type { Ref } from '../../runtime/actor/index.js'
 import type { StoreRef } from '../../store/storage/index.js'
@@ -10,7 +10,7 @@ import type { AuthenticatorSettings } from './authentication/token-authenticator
 import type { StaticToken } from './authentication/token-file.js'
 import type { AuthorizerSettings } from './authorization/authorizers.js'
 import type { HistoryProtocol } from './context/history-entry.js'
-import type { KubeletAccess, KubeletClientCredentials } from './remote/call.js'
+import type { KubeletAccess, KubeletClientCredentials } from './remote/https-client.js'
 import type { EncryptionSettings } from './storage/encryption/configuration.js'
 import type { FindStores } from './storage/store-client.js'
 

@@ -12,7 +12,7 @@ import { versionedResourceName, versionOf } from '../gates/index.js'
 import { checkStoredServiceRanges } from './bootstrap/primary-ip-family.js'
 import type { NameServer, ServerContext } from './context/context.js'
 import type { ServerOptions } from './options.js'
-import { bodyBytesMax } from './request/incoming.js'
+import { bodyBytesMax } from './request/incoming-request.js'
 import type { ApiServer } from './server.js'
 
 interface ListenOptions {

@@ -6,11 +6,11 @@ import { validateLiterals } from './checking/literals.js'
 import type { Type } from './checking/typing.js'
 import { TypeTooComplexError } from './checking/unifier.js'
 import { estimateCost, type MaxSizeLookup } from './cost/estimator.js'
-import { compilePattern } from './library/patterns.js'
-import { compileProgram, type Program } from './running/program.js'
+import { compileProgram, type Program } from './interpreter/program.js'
+import { compilePattern } from './library/regex.js'
 import type { Expression } from './syntax/expression.js'
 import { parse } from './syntax/parser.js'
-import { CelSyntaxError, formatSourceErrors } from './syntax/source.js'
+import { CelSyntaxError, formatSourceErrors } from './syntax/source-errors.js'
 
 export interface CompiledExpression {
   readonly program: Program

@@ -9,10 +9,10 @@ import { optionalOf } from './checking/typing.js'
 import { type CompiledExpression, type CompileOptions, compileExpression } from './compile.js'
 import { parseFieldPath } from './field-path.js'
 import { evaluationCostMax, messageBytesMax } from './limits.js'
-import { jsonToValue } from './schema/data.js'
 import { declarationOf, maxSizeAtPath, requestBytesMax } from './schema/declaration.js'
 import type { RuleSchema, ValidationRuleSpec } from './schema/json-schema.js'
-import { CostExceeded, CostMeter } from './values/meter.js'
+import { jsonToValue } from './schema/json-to-value.js'
+import { CostExceeded, CostMeter } from './values/cost-meter.js'
 import { ErrorValue, emptyOptional, Optional, type Value } from './values/value.js'
 
 export interface RuleCompileOptions {

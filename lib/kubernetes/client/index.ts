@@ -4,7 +4,7 @@
 export { ApiClient, type ClientContext } from './api-client.js'
 export type { ApiProtocol, ApiRef, ApiRequest, ApiResponse } from './api-protocol.js'
 export { BackOff } from './back-off.js'
-export { electionDefaults, electionIdentityOf, LeaderElector } from './elector.js'
+export { EventRecorder, referenceOf } from './event-recorder.js'
 export { Informer, type InformerOptions } from './informer.js'
 export {
   type ContainerDiskUsage,
@@ -18,10 +18,9 @@ export {
   type ResourceUsage,
   usageWindowMs
 } from './kubelet-protocol.js'
+export { electionDefaults, electionIdentityOf, LeaderElector } from './leader-elector.js'
 export { indexers, type Lister } from './object-store.js'
-export { WriteTracker } from './own-writes.js'
-export { forEachPage } from './pages.js'
-export { EventRecorder, referenceOf } from './recorder.js'
+export { forEachPage } from './pager.js'
 export { formatQuery, groupResource, type ObjectName, type Resource, resourcePath, resources } from './resource.js'
 export {
   type ApiError,
@@ -36,5 +35,6 @@ export {
   ok,
   statusError
 } from './result.js'
-export { decodeWatchEvents, type WatchEvent } from './watch-lines.js'
+export { decodeWatchEvents, type WatchEvent } from './watch-decoder.js'
 export { type QueueOptions, WorkQueue } from './work-queue.js'
+export { WriteTracker } from './write-tracker.js'

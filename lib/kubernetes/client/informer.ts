@@ -19,11 +19,11 @@ import type { ApiClient, ClientContext } from './api-client.js'
 import type { ApiRef, MetadataOnlyMode } from './api-protocol.js'
 import { BackOff } from './back-off.js'
 import { type Indexer, type Lister, ObjectStore } from './object-store.js'
-import { pageSize } from './pages.js'
+import { pageSize } from './pager.js'
 import type { Resource } from './resource.js'
 import { type ApiError, isExpired, statusError } from './result.js'
-import { ObjectDeduplicator } from './sharing.js'
-import { decodeInformerEvents, decodeMetadataEvents, type InformerEvent, withoutManagedFields } from './watch-lines.js'
+import { ObjectDeduplicator } from './structural-sharing.js'
+import { decodeInformerEvents, decodeMetadataEvents, type InformerEvent, withoutManagedFields } from './watch-decoder.js'
 
 export interface ResourceEventHandler<T> {
   /** `initial` is true if the object was part of the informer's initial list. */

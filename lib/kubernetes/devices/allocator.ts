@@ -17,10 +17,10 @@ import type {
   ResourceClaim
 } from '../kinds/index.js'
 import { semanticEqual } from '../object/index.js'
-import { AllocationError } from './fault.js'
-import { type CapacityAmounts, CapacityLedger, consumptionOf, type DevicesInUse } from './ledger.js'
+import { AllocationError } from './allocation-error.js'
+import { configurationOf, nodeSelectorOf } from './allocation-result.js'
+import { type CapacityAmounts, CapacityLedger, consumptionOf, type DevicesInUse } from './capacity-ledger.js'
 import type { DevicePool, PoolDevice } from './pools.js'
-import { configurationOf, nodeSelectorOf } from './result.js'
 import { matchesRequest } from './selectors.js'
 import { preventsAllocation, ruleSelects } from './taints.js'
 

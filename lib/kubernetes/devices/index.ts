@@ -2,7 +2,7 @@
 // determines which devices a claim gets and which claims a pod has.
 
 export { allocate } from './allocator.js'
-export type { CapacityAmounts, DevicesInUse } from './ledger.js'
+export type { CapacityAmounts, DevicesInUse } from './capacity-ledger.js'
 export {
   containerClaimsOf,
   deleteProtectionFinalizer,

@@ -4,7 +4,7 @@
 import { type CompiledDeviceSelector, compileDeviceSelector } from '../cel/index.js'
 import type { Gates } from '../gates/index.js'
 import type { Device, DeviceClass, ExactRequest } from '../kinds/index.js'
-import { AllocationError } from './fault.js'
+import { AllocationError } from './allocation-error.js'
 import type { PoolDevice } from './pools.js'
 
 const cacheEntriesMax = 1000 // A cache is cleared when it reaches this size.

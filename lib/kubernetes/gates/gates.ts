@@ -5,8 +5,8 @@
 // every kind that has them (see kinds/gated-fields.ts). Code that depends on a feature checks its gate by name, and
 // never checks the version.
 
-import type { ungatedChanges } from './changes.js'
 import type { GateName } from './state.js'
+import type { ungatedChanges } from './ungated-changes.js'
 import { defaultVersion, type KubernetesVersion, kubernetesVersions } from './versions.js'
 
 export interface Gate {

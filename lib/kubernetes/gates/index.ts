@@ -1,8 +1,8 @@
 // This module determines which Kubernetes features are enabled in a cluster.
 
-export { type BooleanSettings, type GateConfig, withGateDefaults } from './choice.js'
-export { defaultGates, gatesOf, parseBooleanSettings, resolveGates } from './decision.js'
+export { type BooleanSettings, type GateConfig, withGateDefaults } from './config.js'
 export { type Feature, type Gates, gatedFields, switchableGateNames, versionOf } from './gates.js'
+export { defaultGates, gatesOf, parseBooleanSettings, resolveGates } from './resolution.js'
 export { allGates, type GateName, gateStateOf } from './state.js'
 export { upgradeError, versionKey } from './upgrade.js'
 export {

@@ -1,7 +1,7 @@
 // Links objects to their owners, and finds the owned object that makes an owner unhealthy.
 
 import type { TracedObject } from '../../runtime/trace/index.js'
-import { type Health, type HealthLevel, healthOf } from './health.js'
+import { type Health, type HealthLevel, healthOf } from './object-health.js'
 
 export interface StoredObject {
   /** The key in the store, such as `deployments/default/web`. */

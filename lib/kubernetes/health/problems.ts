@@ -3,9 +3,9 @@
 // A running Job, a terminating pod and a cordoned node are not problems.
 
 import { machineOf } from '../../runtime/actor/index.js'
+import { type ComponentState, componentProblems, expectedComponents, missingLeaderProblems, quorumLoss } from './components.js'
 import { describeLinks } from './links.js'
 import { buildOwnershipGraph, isWorkload, type OwnershipNode, type StoredObject, worstHealthOf } from './owners.js'
-import { type ComponentState, componentProblems, expectedComponents, missingLeaderProblems, quorumLoss } from './parts.js'
 import type { Problem } from './status.js'
 
 export interface ClusterObservation {

@@ -1,7 +1,7 @@
 // Validates standard status conditions, like upstream's `ValidateConditions` (k8s.io/apimachinery, pkg/apis/meta/v1/validation).
 
 import { byteLength, type Condition, conditionReasonErrors, qualifiedNameErrors } from '../object/index.js'
-import type { FieldValidator } from './faults.js'
+import type { FieldValidator } from './field-validator.js'
 
 export const conditionStates = ['False', 'True', 'Unknown']
 const reasonBytesMax = 1024

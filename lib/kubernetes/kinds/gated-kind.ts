@@ -3,8 +3,8 @@
 import type { Gates } from '../gates/index.js'
 import type { KindNames } from '../names/index.js'
 import type { ApiObject } from '../object/index.js'
+import { toDeclarativeErrors } from './declarative-validation.js'
 import type { Kind, SubresourceStrategy } from './kind.js'
-import { toDeclarativeErrors } from './tagged-rules.js'
 
 export function withGates(definition: Kind, gates: Gates): Kind {
   const kind = { ...definition, ...definition.overridesForGates?.(gates) }

@@ -21,7 +21,7 @@ import {
   validateNames
 } from '../object/index.js'
 import type { Scale } from './autoscaling/scale.js'
-import { nonNegativeMessage } from './faults.js'
+import { nonNegativeMessage } from './field-validator.js'
 import type { Kind, SubresourceStrategy } from './kind.js'
 import { isStrictCidrError } from './validation.js'
 

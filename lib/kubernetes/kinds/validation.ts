@@ -17,7 +17,7 @@ import {
   semanticEqual,
   validateAnnotations
 } from '../object/index.js'
-import { FieldValidator } from './faults.js'
+import { FieldValidator } from './field-validator.js'
 
 export const int32Max = 2 ** 31 - 1
 

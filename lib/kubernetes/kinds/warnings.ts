@@ -4,8 +4,8 @@
 import { formatIp, isIpv4, isSameIp, parseCidr } from '../../runtime/std/index.js'
 import type { Gates } from '../gates/index.js'
 import { field } from '../object/index.js'
+import { FieldWalker } from './field-walker.js'
 import { canonicalIP, isIPv6 } from './validation.js'
-import { FieldWalker } from './walk.js'
 
 const { quote } = field
 

@@ -3,7 +3,7 @@
 export { assembleKubelet, type KubeletComponents, kubeletPortKinds, type RuntimeListener } from './assembly.js'
 export { containersOf, isSidecar } from './container-view.js'
 export { exitScriptOf } from './containers/config.js'
-export { findLogSource } from './containers/log-run.js'
+export { findLogSource } from './containers/log-source.js'
 export { capabilityNames, defaultCapabilities } from './containers/privileges.js'
 export type { StarvedResource } from './eviction/thresholds.js'
 export { NodeRuntimes } from './node/runtimes.js'

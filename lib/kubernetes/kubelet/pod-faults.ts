@@ -6,7 +6,7 @@
 
 import type { Container, Pod } from '../kinds/index.js'
 import { everything, matchesLabels, nothing, parseLabelSelector, type Selector } from '../object/index.js'
-import type { ProbeKind } from './probes/probe.js'
+import type { ProbeKind } from './probes/probe-state.js'
 
 export interface PodSelection {
   readonly namespace: string

@@ -178,8 +178,8 @@ export const subresourceBodyKinds = {
 export { clusterDnsIndex, defaultServiceCidrName, serviceRangeFinalizer, serviceRangeReady } from './addresses.js'
 export { providedNodeIpAnnotation, uninitializedTaint } from './cloud.js'
 export { dnsActor, dnsReplacedAnnotation, dnsSliceManager, dnsUser } from './dns.js'
+export { type KabukiPlural, kabukiGroup, kabukiGroupVersion, kabukiResourceNames } from './kabuki-group.js'
 export { isHeldByOtherMember, memberName, memberOf } from './members.js'
-export { type KabukiPlural, kabukiGroup, kabukiGroupVersion, kabukiResourceNames } from './own.js'
 export {
   isKabukiNodeName,
   isStandIn,

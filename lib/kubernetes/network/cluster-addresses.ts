@@ -6,11 +6,11 @@
 // The Service ranges determine the cluster's IP families, and the first family is the default. An IPv6 address is an
 // alias for an address in 127.P.0.0/16, on which its owner actually listens: `fd00:10:244:N::K` stands for 127.P.N.K
 // (`AddressRangeSpec.twin`). Likewise, 10.208.N.K stands for 127.P.N.K in a cluster that spans machines
-// (`advertised.ts`).
+// (`multi-machine-ranges.ts`).
 
 import type { AddressRangeSpec } from '../../io/sockets/index.js'
 import { assert, familyOf, formatIp, ipAt, parseIpRange } from '../../runtime/std/index.js'
-import { overlaps, standInPrefix, standInRange } from './advertised.js'
+import { overlaps, standInPrefix, standInRange } from './multi-machine-ranges.js'
 import { addressIn, hostIndexOf } from './node-address.js'
 
 export interface AddressConfig {

@@ -6,8 +6,8 @@
 // drops packets from other sources. The host accepts no connection from it.
 
 import { ipScopeOf, parseIp } from '../../runtime/std/index.js'
-import { overlaps, standInPrefix, standInRange } from './advertised.js'
 import { uplinkRange } from './cluster-addresses.js'
+import { overlaps, standInPrefix, standInRange } from './multi-machine-ranges.js'
 
 /** The name has the same prefix as the links of pods, so the same rules apply to it, including NetworkPolicies. */
 export const hostLinkName = 'podhost'

@@ -1,7 +1,6 @@
 // Exports the address layout of a cluster and the protocol of its Ingress router.
 
 export { clusterPodRange, hostAlias } from '../../io/sockets/index.js'
-export { membersMax, realNodeRange, realNodesMax, simulatedPrefix, standInRange, validateAdvertisedAddress } from './advertised.js'
 export {
   type AddressConfig,
   apiserverAddress,
@@ -33,6 +32,14 @@ export {
   type RouteOptions,
   type RouterRequest
 } from './ingress-router/route-options.js'
+export {
+  membersMax,
+  realNodeRange,
+  realNodesMax,
+  simulatedPrefix,
+  standInRange,
+  validateAdvertisedAddress
+} from './multi-machine-ranges.js'
 export { addressIn, hostIndexOf, hostPortAddresses, nodeAddressIn, nodeAddressOf, prefixOf } from './node-address.js'
 export {
   findNetworkProblems,

@@ -6,8 +6,8 @@
 
 import { cidrContains, clusterPodRange } from '../../io/sockets/index.js'
 import { formatIp, isIpv4, parseIp, parseIpRange } from '../../runtime/std/index.js'
-import { allStandInsRange, overlaps, standInRange } from './advertised.js'
 import { hostLinkCommands } from './host-link.js'
+import { allStandInsRange, overlaps, standInRange } from './multi-machine-ranges.js'
 
 /** The fields of a Node that routing needs. */
 export interface RoutedNode {

@@ -2,8 +2,8 @@
 //
 // Upstream compares Go values, where an empty list or map equals a missing one, but a pointer to an empty struct does
 // not. For example, `namespaceSelector: {}` selects all namespaces. Maps and structs look the same in JSON, so the
-// schema is used to distinguish them before any comparison. Decoding drops empty maps (`validate-nodes.ts`), and
-// storing fills in non-pointer structs (`zeros.ts`). A `{}` that appears in only one of two such objects is therefore a
+// schema is used to distinguish them before any comparison. Decoding drops empty maps (`schema-nodes.ts`), and
+// storing fills in non-pointer structs (`zero-values.ts`). A `{}` that appears in only one of two such objects is therefore a
 // real difference.
 
 import { deepEqual, isMap, setOwn, shallowCopy } from './meta.js'

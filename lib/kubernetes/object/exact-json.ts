@@ -5,8 +5,8 @@
 // number. Objects without such integers, which is nearly all of them, use only `JSON.parse` and `JSON.stringify`.
 
 import { endOfJsonString } from '../../runtime/std/index.js'
+import { narrowInt64 } from './int64.js'
 import { setOwn } from './meta.js'
-import { narrowInt64 } from './whole-number.js'
 
 const digitsMin = 16 // The number of digits in 2^53.
 

@@ -1,37 +1,26 @@
 // Pure code that all API objects share: metadata, selectors, quantities, patches, errors and tables.
 
 export type * from './api-object.js'
-export {
-  type ApplyConflict,
-  type ApplyResult,
-  appliedFields,
-  applyChangesToEntries,
-  applyConfiguration,
-  atomicPathsIn,
-  checkApplySchema,
-  mergeApplied,
-  mergeBase,
-  unchangedAppliedFields,
-  withoutFields
-} from './application.js'
 export { findCondition, isConditionTrue, removeCondition, setCondition } from './conditions.js'
-export { ConfigReader } from './configuration.js'
-export { formatConversionError } from './conversion-text.js'
-export { isCustomResource } from './custom.js'
+export { ConfigReader } from './config-reader.js'
+export { formatConversionError } from './conversion-error.js'
+export { isCustomResource } from './custom-resource.js'
 export { applyDelta, deltaOf, excerptOf } from './delta.js'
 export { evictionOf, isDrained } from './drain.js'
 export { age, humanDuration } from './duration.js'
 export { sameMap, sameQuantities, sameQuantity, semanticEqual, withSpellingOf } from './equality.js'
 export { readJson, writeJson } from './exact-json.js'
-export type { FieldError } from './field.js'
-export * as field from './field.js'
-export { emptyFieldSelector, exactField, type FieldSelector, matchesFields, parseFieldSelector } from './fields.js'
+export type { FieldError } from './field-errors.js'
+export * as field from './field-errors.js'
+export { emptyFieldSelector, exactField, type FieldSelector, matchesFields, parseFieldSelector } from './field-selector.js'
 export { generateName, nameAlphabet, safeEncode } from './generate-name.js'
-export { goText, goType } from './go-text.js'
-export { checkJsonObject, parseJson } from './json-fault.js'
+export { goText, goType } from './go-format.js'
+export { narrowInt64 } from './int64.js'
+export { checkJsonObject, parseJson } from './json-errors.js'
+export { JsonMembers } from './json-members.js'
 export { type JsonPath, parseJsonPath } from './json-path.js'
 export { everyMap, JsonWriter, type MapIndex, mapsOf } from './json-writer.js'
-export { adaptLabelErrors, adaptLabelMessage } from './label-wording.js'
+export { adaptLabelErrors, adaptLabelMessage } from './label-error-messages.js'
 export {
   everything,
   formatLabelSelector,
@@ -45,7 +34,7 @@ export {
   type Selector,
   selectorOf,
   selectorOfMap
-} from './labels.js'
+} from './label-selector.js'
 export {
   changesOf,
   checkManagedFieldsEntries,
@@ -62,7 +51,6 @@ export {
   withoutLostFields,
   withoutManagedFields
 } from './managed-fields.js'
-export { JsonMembers } from './members.js'
 export {
   apiVersionOf,
   carryOverMetadata,
@@ -81,13 +69,26 @@ export {
   validateNames,
   withSortedKeys
 } from './meta.js'
-export * from './names.js'
+export * from './name-validation.js'
 export { controllerOf, controllerReference, hasOwnerOrDeletionState, isControlledBy } from './owner-references.js'
 export { applyJsonPatch, applyMergePatch, applyStrategicMergePatch, type PatchResult } from './patch/index.js'
 export * from './quantity.js'
 export type { Schema, Schemas } from './schema.js'
 export { schemaIndexer, visitMarked } from './schema-index.js'
-export { checkSizeLimits, nestingMax, valuesMax } from './size.js'
+export {
+  type ApplyConflict,
+  type ApplyResult,
+  appliedFields,
+  applyChangesToEntries,
+  applyConfiguration,
+  atomicPathsIn,
+  checkApplySchema,
+  mergeApplied,
+  mergeBase,
+  unchangedAppliedFields,
+  withoutFields
+} from './server-side-apply.js'
+export { checkSizeLimits, nestingMax, valuesMax } from './size-limits.js'
 export type { GroupKind, GroupResource, Status } from './status.js'
 export * as errors from './status.js'
 export { StatusError } from './status.js'
@@ -107,5 +108,4 @@ export {
   strictErrorText,
   unknownFieldText
 } from './validate-schema.js'
-export { narrowInt64 } from './whole-number.js'
-export { withoutNulls, withZeros } from './zeros.js'
+export { withoutNulls, withZeros } from './zero-values.js'

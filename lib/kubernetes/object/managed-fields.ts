@@ -2,14 +2,14 @@
 // (k8s.io/apimachinery/pkg/util/managedfields).
 //
 // An update makes its manager the owner of the fields that it changed. An apply makes its manager an owner of the
-// fields in the configuration, and takes fields from other managers only if it is forced (`application.ts`). The fields
+// fields in the configuration, and takes fields from other managers only if it is forced (`server-side-apply.ts`). The fields
 // that identify an object have no owner.
 
 import type { ApiObject, ManagedFieldsEntry, ObjectMeta } from './api-object.js'
 import { semanticEqual } from './equality.js'
-import { addError, at, child, type FieldError, invalid, tooLong } from './field.js'
+import { addError, at, child, type FieldError, invalid, tooLong } from './field-errors.js'
 import { deepEqual, setOwn, shallowCopy } from './meta.js'
-import { byteLength } from './names.js'
+import { byteLength } from './name-validation.js'
 import type { Schemas } from './schema.js'
 import {
   type Comparison,
@@ -22,7 +22,7 @@ import {
   sortFieldSet,
   union
 } from './structured-merge/index.js'
-import { withZeros } from './zeros.js'
+import { withZeros } from './zero-values.js'
 
 export interface FieldManager {
   readonly manager: string

@@ -3,9 +3,9 @@
 import { setOwn } from '../../runtime/std/index.js'
 import type { Gates } from '../gates/index.js'
 import type { ApiObject, ObjectMeta, OwnerReference } from './api-object.js'
-import { addError, at, child, type FieldError, forbidden, invalid, required, tooLong } from './field.js'
-import { validateLabels } from './labels.js'
-import { annotationBytesMax, byteLength, labelName, qualifiedNameErrors } from './names.js'
+import { addError, at, child, type FieldError, forbidden, invalid, required, tooLong } from './field-errors.js'
+import { validateLabels } from './label-selector.js'
+import { annotationBytesMax, byteLength, labelName, qualifiedNameErrors } from './name-validation.js'
 import { parseTime } from './timestamp.js'
 
 export const immutableMessage = 'field is immutable'

@@ -4,7 +4,7 @@
 // Each constructor returns a `StatusError` that the caller can throw or send as a response.
 
 import type { ListMeta } from './api-object.js'
-import { aggregateText, type FieldError, fieldCauses, quote, truncateErrors } from './field.js'
+import { aggregateText, type FieldError, fieldCauses, quote, truncateErrors } from './field-errors.js'
 
 export interface Status {
   kind: 'Status'

@@ -5,7 +5,7 @@
 // fields of a built-in kind.
 
 import { endOfJsonString } from '../../runtime/std/index.js'
-import { pathText } from './field.js'
+import { pathText } from './field-errors.js'
 
 const duplicatesMax = 100
 /** The total number of path segments that may be formatted. When this budget runs out, the search returns what it has found. */

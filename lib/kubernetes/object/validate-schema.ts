@@ -22,9 +22,9 @@ import {
   StructNode,
   timeNode,
   WalkState
-} from './validate-nodes.js'
+} from './schema-nodes.js'
 
-export { type DecodeFailure, unknownFieldsMax } from './validate-nodes.js'
+export { type DecodeFailure, unknownFieldsMax } from './schema-nodes.js'
 
 export interface SchemaValidation {
   /** The pruned object. It is meaningful only if there is no failure. */

@@ -1,6 +1,7 @@
 // Generates OpenAPI v2 and v3 documents in JSON and protobuf. The build generates those of the built-in kinds, and the
 // server generates those of custom kinds at run time.
 
+export { aggregatedFragmentOf, type SwaggerFragment } from './aggregation.js'
 export {
   buildCustomKindTemplate,
   type CustomKind,
@@ -8,9 +9,8 @@ export {
   customDocuments,
   operationsFromTemplate,
   swaggerFragmentOf
-} from './custom.js'
+} from './custom-kinds.js'
 export { selectServedOperations } from './documents.js'
-export { aggregatedFragmentOf, type SwaggerFragment } from './joining.js'
 export { type Json, type Model, type Models, reachableModels } from './model.js'
 export type { Method, Operation } from './operation.js'
 export { OpenApiEncoder } from './protobuf.js'

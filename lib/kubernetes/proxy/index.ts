@@ -2,7 +2,7 @@
 
 export { addressHash, Balancer, type ProxyMode } from './balancer.js'
 export { resolveClusterName, serviceOf, shouldForward } from './cluster-dns.js'
-export type { ProxyExplanation } from './decisions.js'
+export type { ProxyExplanation } from './decision-log.js'
 export { DnsRoutes, type ReportedListener, reportedFingerprint } from './dns-routes.js'
 export { ProxyHealthServer } from './health-server.js'
 export { ListenerGate } from './listener-gate.js'

@@ -3,7 +3,7 @@
 import type { Destination, Listener, SocketAddress, Transport } from '../../io/sockets/index.js'
 import type { Service } from '../kinds/index.js'
 import { Balancer, type ProxyMode } from './balancer.js'
-import { DecisionLog, type ProxyExplanation, ruleFilterOf } from './decisions.js'
+import { DecisionLog, type ProxyExplanation, ruleFilterOf } from './decision-log.js'
 import { type ReportedListener, reportedListener } from './dns-routes.js'
 import { explainUnproxied, type ProxyRule, ruleName } from './rules.js'
 

@@ -3,7 +3,7 @@
 
 import type { SocketDataHandler } from '../../io/sockets/index.js'
 import type { EndpointSlice, Service } from '../kinds/index.js'
-import { rawHttpResponse } from './answered-ports.js'
+import { rawHttpResponse } from './served-ports.js'
 
 /**
  * As in upstream, only LoadBalancer Services with the policy Local have a health check port, because only there does

@@ -6,8 +6,8 @@ import type { SocketDataHandler } from '../../io/sockets/index.js'
 import { formatFamilies, type MetricFamily, prometheusContentType } from '../../runtime/std/index.js'
 import type { Node } from '../kinds/index.js'
 import { formatMicroTime } from '../object/index.js'
-import { rawHttpResponse } from './answered-ports.js'
 import type { ProxyMode } from './balancer.js'
+import { rawHttpResponse } from './served-ports.js'
 
 export const statusPorts = { healthz: 10_256, metrics: 10_249 } as const
 

@@ -2,6 +2,6 @@
 // definitions, so a controller's thread does not have to load them.
 
 export { classOfResource, extendedClaimAnnotation, extendedOwnerOf, extendedUsageOf, isExtendedLimit } from './extended-resources.js'
-export { computeQosClass, storedQosClass } from './pod-quality.js'
+export { computeQosClass, storedQosClass } from './pod-qos.js'
 export { podLimits, podRequests, podTotals } from './pod-resources.js'
 export { describeMissingResources, isCountedOnly, kindForQuotaResource, matchesQuotaScopes, type Usage, usageOf } from './quota-usage.js'

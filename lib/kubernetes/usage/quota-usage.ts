@@ -1,8 +1,6 @@
 // Computes how much of a ResourceQuota an object uses, and whether the quota's scopes match the object (pkg/quota/v1/evaluator/core).
 
 import { type ApiObject, addQuantities, compareQuantities, fromUnits, parseQuantity, type Quantity } from '../object/index.js'
-import { storedQosClass } from './pod-quality.js'
-import { podLimits, podRequests } from './pod-resources.js'
 import type {
   ClaimLike,
   DeviceClaimLike,
@@ -12,7 +10,9 @@ import type {
   ResourceAmounts,
   ScopeRequirement,
   ServiceLike
-} from './pod-shape.js'
+} from './partial-objects.js'
+import { storedQosClass } from './pod-qos.js'
+import { podLimits, podRequests } from './pod-resources.js'
 
 export type Usage = ReadonlyMap<string, Quantity>
 

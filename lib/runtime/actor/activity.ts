@@ -2,10 +2,10 @@
 //
 // The activity is computed on demand, so it adds no cost to a turn. Paused actors do nothing, so they are not counted.
 
+import type { ActorEntry } from './actor-entry.js'
 import type { Cell } from './cell.js'
 import type { ActorDetails, Delay } from './contract.js'
 import { isPort } from './envelope.js'
-import type { ActorEntry } from './member.js'
 import type { Clocks, Wait } from './waits.js'
 
 /** A short wait, which is probably a retry or a poll, or a request to a port, which may respond at any moment. */

@@ -12,14 +12,14 @@
 // - The notification of an actor's exit arrives after all messages that the actor sent.
 
 import { ActivityInspector } from './activity.js'
+import { ActorEntry, ActorQueue, type ActorQueueNode, WakeupQueue } from './actor-entry.js'
 import { Cell } from './cell.js'
 import type { Clock } from './contract.js'
+import { type ActorMetrics, createPort, type DispatcherCounters, type DispatcherHost, type TurnTrigger } from './dispatcher-host.js'
 import { type AnyActor, downNotice, type Effect, type Envelope, isPort, type SpawnEffect } from './envelope.js'
-import { exitNotifications } from './farewell.js'
+import { EnvelopeRouter, type RouterOwner } from './envelope-router.js'
+import { exitNotifications } from './exit-notifications.js'
 import { MachineClocks } from './machine-clock.js'
-import { ActorEntry, ActorQueue, type ActorQueueNode, WakeupQueue } from './member.js'
-import { EnvelopeRouter, type RouterOwner } from './post.js'
-import { type ActorMetrics, createPort, type DispatcherCounters, type DispatcherHost, type TurnTrigger } from './shell.js'
 
 const turnsPerSlice = 64 // An actor yields to the next actor of the thread after this many turns.
 const settleRoundsMax = 16 // After this many rounds, `settle` returns so that messages from other threads can be handled.

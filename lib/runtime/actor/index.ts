@@ -29,6 +29,7 @@ export {
   type StreamBatch
 } from './contract.js'
 export { Dispatcher } from './dispatcher.js'
+export type { ActorMetrics, DispatcherCounters, DispatcherHost, PortFactory, Tracer, TurnTrigger } from './dispatcher-host.js'
 export {
   type ActorFacts,
   type AnyActor,
@@ -43,7 +44,6 @@ export {
   type SpawnEffect
 } from './envelope.js'
 export { ask, delay, failIndefinitely, isFlow, open, propagateFailure, reject, sleep, waitForCredit } from './flow.js'
-export { type JoinProtocol, ParallelFlows } from './joins.js'
 export {
   failureDetectionMs,
   isRejecting,
@@ -54,8 +54,8 @@ export {
   reorderDelayFactor
 } from './link-condition.js'
 export { type ClockCondition, type ClockSettings, clockSettingsOf } from './machine-clock.js'
+export { type JoinProtocol, ParallelFlows } from './parallel-flows.js'
 export { definePort, rejectOnThrow } from './port.js'
-export type { ActorMetrics, DispatcherCounters, DispatcherHost, PortFactory, Tracer, TurnTrigger } from './shell.js'
 export { type CrashHistory, decideRestart, emptyCrashHistory, type RestartPolicy, restartPolicyDefault } from './supervision.js'
 export { addConditions, allOthers, conditionBetween, type LinkEnd, outside, type TrafficRule, worstCondition } from './traffic-rules.js'
 export {

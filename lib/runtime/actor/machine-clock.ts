@@ -8,9 +8,9 @@
 // their durations.
 
 import { getOwn } from '../std/index.js'
+import type { ActorEntry, WakeupQueue } from './actor-entry.js'
 import type { Cell } from './cell.js'
 import { machineOf } from './envelope.js'
-import type { ActorEntry, WakeupQueue } from './member.js'
 import type { Clocks } from './waits.js'
 
 export interface ClockCondition {

@@ -1,7 +1,6 @@
 // The deterministic simulator runs a whole cluster in one thread, in virtual time, from one seed. It simulates the
 // network, clocks, disks and faults.
 
-export { changeWorld, healWorld, injectChange, type WorldChange } from './change.js'
 export { type ClientContext, type PendingResult, SimClient } from './client.js'
 export { diskDefaults, MachineDisk, SimVolume } from './disk.js'
 export { type Injection, InjectionLog, pickStable } from './injection.js'
@@ -9,8 +8,9 @@ export type { Interceptor } from './interceptor.js'
 export { setLinkConditions } from './link-conditions.js'
 export { isDiskDamage, Nemesis, type NemesisFaultKind, nemesisFaultKinds } from './nemesis.js'
 export { failureDetectionUs } from './network.js'
-export { powerLostReason } from './notices.js'
-export type { WorldObserver } from './onlooker.js'
+export type { WorldObserver } from './observer.js'
 export type { SimThread } from './thread.js'
+export { powerLostReason } from './thread-exit-notifier.js'
 export type { LogRecord } from './trace.js'
 export { type MessagePassingOptions, rootMachine, type SimPortFactory, World } from './world.js'
+export { changeWorld, healWorld, injectChange, type WorldChange } from './world-change.js'

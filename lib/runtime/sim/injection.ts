@@ -6,7 +6,7 @@
 // others. Targets are chosen so that an injection has the same target in both runs, if that target exists in both.
 
 import { forkSeed, type Random } from '../std/index.js'
-import type { WorldChange } from './change.js'
+import type { WorldChange } from './world-change.js'
 
 export interface Injection {
   readonly number: number

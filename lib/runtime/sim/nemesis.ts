@@ -6,10 +6,10 @@
 // no single kind would be exercised deeply enough.
 
 import { forkSeed, type Random, seededRandom } from '../std/index.js'
-import { healWorld, injectChange, type WorldChange } from './change.js'
 import { type FileLossKind, fileLossKinds } from './disk.js'
 import { InjectionLog, pickStable } from './injection.js'
 import { rootMachine, type World } from './world.js'
+import { healWorld, injectChange, type WorldChange } from './world-change.js'
 
 /** The kinds of fault that the nemesis can inject. All except `corrupt` and `loseFiles` are temporary. */
 export const nemesisFaultKinds = [

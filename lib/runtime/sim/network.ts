@@ -3,7 +3,7 @@
 import { downNotice, type Envelope, failureDetectionMs, isSupervision, reorderDelayFactor } from '../actor/index.js'
 import { integerBelow, type Random } from '../std/index.js'
 import { inFlightMax, isUserMessage, MachineLink, type ThreadLink } from './link.js'
-import type { WorldObserver } from './onlooker.js'
+import type { WorldObserver } from './observer.js'
 import type { SimThread } from './thread.js'
 import { SimEvent, type Timeline } from './timeline.js'
 import type { SimTrace } from './trace.js'

@@ -21,9 +21,9 @@ import {
   type Tracer
 } from '../actor/index.js'
 import { forkSeed, LinkedQueue, type LinkedQueueNode, type Random, seededRandom, unlink } from '../std/index.js'
-import { deepFreeze } from './detach.js'
 import type { ThreadLink } from './link.js'
 import type { SimMachine } from './machine.js'
+import { deepFreeze } from './message-isolation.js'
 import { SimEvent } from './timeline.js'
 import type { World } from './world.js'
 

@@ -3,19 +3,10 @@
 export { assert, unreachable } from './assert.js'
 export { decodeBase64, decodeBase64Url, encodeBase64, encodeBase64Url, tryAtob } from './base64.js'
 export { compareBytes, concatBytes, equalBytes, hexOf, toBinaryString } from './bytes.js'
-export { LinkedQueue, type LinkedQueueNode, unlink } from './chain.js'
-export { lzCompress, lzDecompress } from './compact.js'
 export { crc32c } from './crc32c.js'
 export { type DerValue, derTags, readDer } from './der.js'
 export { formatDuration, parseDuration } from './duration.js'
-export {
-  DurationHistogram,
-  formatFamilies,
-  type MetricFamily,
-  type MetricLabels,
-  type MetricSample,
-  prometheusContentType
-} from './exposition.js'
+export { endOfJsonString, escapeForYaml, percentDecode, percentEncode } from './escaping.js'
 export { matchesGlob } from './glob.js'
 export { goDurationMs, parseGoDuration } from './go-duration.js'
 export { Heap, type HeapMember } from './heap.js'
@@ -36,16 +27,25 @@ export {
   parseIpRange,
   splitHostPort
 } from './ip.js'
-export { firstLines, firstNames, formatCount, formatWrappedList, truncateToWidth, wrapText } from './lines.js'
+export { LinkedQueue, type LinkedQueueNode, unlink } from './linked-queue.js'
 export { addToMultimap, binarySearch } from './lists.js'
+export { lzCompress, lzDecompress } from './lz77.js'
 export { getOwn, setOwn } from './own-keys.js'
-export { decodePackedValue, isPacked, packThresholdBytes, packValue, unpackedLength, unpackPrefix } from './packed.js'
+export { decodePackedValue, isPacked, packThresholdBytes, packValue, unpackedLength, unpackPrefix } from './packed-value.js'
 export { isWithin } from './paths.js'
 export { formatPem, type PemBlock, readPem } from './pem.js'
 export { toPrintable, toPrintableLine } from './printable.js'
+export {
+  DurationHistogram,
+  formatFamilies,
+  type MetricFamily,
+  type MetricLabels,
+  type MetricSample,
+  prometheusContentType
+} from './prometheus-format.js'
 export { forkSeed, integerBelow, pick, type Random, seededRandom } from './random.js'
 export { allocateReleasable } from './releasable-bytes.js'
-export { decodeTextFile, decodeTextStrictly, detectEncoding } from './saved-text.js'
 export { newSha256, sha256 } from './sha256.js'
-export { endOfJsonString, escapeForYaml, percentDecode, percentEncode } from './texts.js'
+export { decodeTextFile, decodeTextStrictly, detectEncoding } from './text-file-encoding.js'
+export { firstLines, firstNames, formatCount, formatWrappedList, truncateToWidth, wrapText } from './text-layout.js'
 export { decodeUtf8 } from './utf8.js'

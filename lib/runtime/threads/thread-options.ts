@@ -1,8 +1,8 @@
 // The options for creating a `Thread`, in the main thread or in a worker.
 
 import type { AnyActor } from '../actor/index.js'
-import type { ClusterClock } from './clocks/clock.js'
-import type { ThreadDirectory, ThreadExitReason } from './directory.js'
+import type { ClusterClock } from './clocks/cluster-clock.js'
+import type { ThreadDirectory, ThreadExitReason } from './control-protocol.js'
 import type { PortTable } from './port-services.js'
 import type { TraceSetup } from './trace/archive.js'
 

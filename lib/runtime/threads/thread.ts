@@ -18,20 +18,27 @@ import {
   type SpawnEffect
 } from '../actor/index.js'
 import { type Random, seededRandom } from '../std/index.js'
-import { WakeupTimer } from './clocks/alarm.js'
-import type { ClusterClock } from './clocks/clock.js'
-import { busySlot, type SpawnRequest, type ThreadControl, type ThreadDirectory, type ThreadReport, turnCountSlot } from './directory.js'
+import type { ClusterClock } from './clocks/cluster-clock.js'
+import { WakeupTimer } from './clocks/wakeup-timer.js'
+import {
+  busySlot,
+  type SpawnRequest,
+  type ThreadControl,
+  type ThreadDirectory,
+  type ThreadReport,
+  turnCountSlot
+} from './control-protocol.js'
 import type { Journal } from './disk/journal.js'
 import { Journals } from './disk/journals.js'
-import { StartupBuffer } from './early.js'
 import type { LinkSide } from './links/link.js'
 import { type NetworkEvents, ThreadNetwork } from './links/network.js'
 import type { NetworkFaults } from './links/network-faults.js'
-import { UnsendableQueue } from './links/unsent.js'
+import { UnsendableQueue } from './links/unsendable-queue.js'
 import type { PortServices } from './port-services.js'
 import { SpinWait } from './spin-wait.js'
+import { StartupBuffer } from './startup-buffer.js'
 import type { ThreadOptions } from './thread-options.js'
-import { createTraceWriter, type TraceWriter, threadLoadOf } from './trace/scribe.js'
+import { createTraceWriter, type TraceWriter, threadLoadOf } from './trace/trace-writer.js'
 import { TurnGuard } from './turn-guard.js'
 
 const incarnationsPerThread = 2 ** 24

@@ -2,8 +2,8 @@
 // exceeded its memory budget.
 
 import { getHeapStatistics } from 'node:v8'
-import { parkedSlot, pauseSlot, turnCountSlot } from './directory.js'
-import { collectGarbage } from './garbage.js'
+import { parkedSlot, pauseSlot, turnCountSlot } from './control-protocol.js'
+import { collectGarbage } from './garbage-collection.js'
 import type { ThreadOptions } from './thread-options.js'
 
 const heapCheckTurns = 512

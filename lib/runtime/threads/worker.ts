@@ -4,15 +4,15 @@ import { writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads'
 import type { AnyActor } from '../actor/index.js'
-import { ClusterClock } from './clocks/clock.js'
-import { exitReasonSlot, type ThreadDirectory, type ThreadExitReason, threadExitReasons } from './directory.js'
+import { ClusterClock } from './clocks/cluster-clock.js'
+import { exitReasonSlot, type ThreadDirectory, type ThreadExitReason, threadExitReasons } from './control-protocol.js'
 import { LogFile } from './log-file.js'
 import type { PortTable } from './port-services.js'
 import { createRemoteProxy, expose } from './remote-calls.js'
 import { Thread } from './thread.js'
+import { type ThreadListener, ThreadWithListener } from './thread-listener.js'
 import type { ThreadOptions } from './thread-options.js'
 import type { TraceSetup } from './trace/archive.js'
-import { type ThreadListener, ThreadWithListener } from './witness.js'
 
 export interface WorkerSetup {
   readonly ordinal: number

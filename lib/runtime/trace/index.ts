@@ -1,11 +1,9 @@
 // This module defines trace records, which describe what happened in a cluster, and the trace file format.
 
-export { ownershipOnlySuffix, summarizeJsonMessage, summarizeMessage, summaryLengthMax } from './digest.js'
-export { redactSecret } from './discreet.js'
-export { parseWatchEventSummary, type WatchEventSummary } from './event-text.js'
-export { formatTraceLine, TraceError, TraceReader, traceVersion } from './file.js'
-export { encodeMessageBatches } from './messages-line.js'
-export { isElectionBatch, parseRaftSummary, type RaftMessageSummary } from './raft-text.js'
+export { formatTraceLine, TraceError, TraceReader, traceVersion } from './file-format.js'
+export { encodeMessageBatches } from './message-batch.js'
+export { ownershipOnlySuffix, summarizeJsonMessage, summarizeMessage, summaryLengthMax } from './message-summary.js'
+export { isElectionBatch, parseRaftSummary, type RaftMessageSummary } from './raft-summary.js'
 export type {
   ActionRecord,
   ActorRecord,
@@ -23,5 +21,7 @@ export type {
   VerdictRecord,
   WatchRecord
 } from './record.js'
+export { redactSecret } from './redact-secrets.js'
+export { matchesSearchTerms, parseSearchTerms } from './search-terms.js'
 export { streamOf } from './stream-number.js'
-export { matchesSearchTerms, parseSearchTerms } from './words.js'
+export { parseWatchEventSummary, type WatchEventSummary } from './watch-event-summary.js'

@@ -1,6 +1,6 @@
 // Runs one seed of a workload on the store. The thread pool (lib/runtime/threads/seed-pool.ts) calls it by name.
 
-import { load } from '../../../actors/roster.js'
+import { load } from '../../../actors/catalog.js'
 import { type RunListener, runSeedRequest, type SeedRequest, type SeedResponse } from '../../workloads/index.js'
 import { wireCopy } from './wire-copy.js'
 

@@ -1,4 +1,4 @@
-// Runs one seed of a user's system in a thread pool. Its caller is a module generated from the user's file (see modules.ts).
+// Runs one seed of a user's system in a thread pool. Its caller is a module generated from the user's file (see module-urls.ts).
 
 import { supervisorOf } from '../../../actors/supervisor.js'
 import type { LogRecord } from '../../runtime/sim/index.js'

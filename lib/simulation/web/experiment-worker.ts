@@ -4,7 +4,7 @@ import { readSubmittedExperiment, rejectUnsimulatedOptions, seedDefault } from '
 import type { FromExperiment, ToExperiment, WorkerScope } from '../../dashboard/playground/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import { simulateExperiment } from '../experiment/index.js'
-import { loadClusterActors } from './world-cast.js'
+import { loadClusterActors } from './cluster-actors.js'
 
 const scope = self as unknown as WorkerScope<ToExperiment, FromExperiment>
 

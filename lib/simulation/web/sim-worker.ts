@@ -14,7 +14,7 @@ import {
   type WorkloadName,
   workloads
 } from '../../workloads/index.js'
-import { loadClusterActors, machinesOf } from './world-cast.js'
+import { loadClusterActors, machinesOf } from './cluster-actors.js'
 
 const scope = self as unknown as WorkerScope<ToSim, FromWorld>
 const batchMax = 5_000

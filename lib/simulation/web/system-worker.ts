@@ -3,7 +3,7 @@
 import { supervisorOf } from '../../../actors/supervisor.js'
 import { PlaygroundPlayer, type PlaygroundRun, SystemPlayground, type ToWorld } from '../../dashboard/playground/index.js'
 import { type CompiledModule, compiledModuleName, loadSystem } from '../../user-actors/index.js'
-import { createForwardingListener, handleDashboardMessage, reportFailure, runFrameLoop, workerScope } from './conducting.js'
+import { createForwardingListener, handleDashboardMessage, reportFailure, runFrameLoop, workerScope } from './frame-loop.js'
 
 /** The playback speed if the URL specifies no time. It is slow enough to follow leases and timeouts of a few tenths of a second. */
 const speedDefault = 0.25

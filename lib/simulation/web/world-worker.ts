@@ -13,8 +13,8 @@ import {
   seedDefault,
   type ToWorld
 } from '../../dashboard/playground/index.js'
-import { createForwardingListener, handleDashboardMessage, reportFailure, runFrameLoop, workerScope } from './conducting.js'
-import { loadClusterActors, machinesOf } from './world-cast.js'
+import { loadClusterActors, machinesOf } from './cluster-actors.js'
+import { createForwardingListener, handleDashboardMessage, reportFailure, runFrameLoop, workerScope } from './frame-loop.js'
 
 let conductor: PlaygroundPlayer | undefined
 

@@ -12,9 +12,9 @@ import { ask, type Context, type Flow, failIndefinitely, type Outcome, Rejection
 import { ProtobufCodec, type ProtobufDescriptor } from '../../runtime/protobuf/index.js'
 import { formatRestoredMessage, type StorageProtocol } from '../storage/index.js'
 import { isMemberFailure, isTimeout, toStorageRejection } from './failures.js'
-import { ObservedHistory } from './history.js'
 import { KeyPrefix } from './key-prefix.js'
 import { type EtcdHeader, isKeyField } from './messages.js'
+import { ObservedHistory } from './observed-history.js'
 import { type Call, checkPermissions, type VerificationFailure, verifyMember } from './verification.js'
 
 export interface EtcdConfig {

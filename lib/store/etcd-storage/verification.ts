@@ -6,9 +6,9 @@
 
 import type { Failure, Flow, Outcome } from '../../runtime/actor/index.js'
 import { isTimeout, isTlsFailure, toStorageRejection } from './failures.js'
-import { matchesSeenEvent, ObservedHistory } from './history.js'
 import { everyKey, type KeyPrefix } from './key-prefix.js'
 import { type EtcdRangeResponse, type EtcdStatusResponse, etcdMethods } from './messages.js'
+import { matchesSeenEvent, ObservedHistory } from './observed-history.js'
 import { checkEtcdVersion } from './version.js'
 
 /** Sends one request to the member that is being verified. */

@@ -7,7 +7,7 @@ import type { Flow } from '../../runtime/actor/index.js'
 import type { StoreAccess, StoreAuthChange, StoreAuthQuery, StoreAuthResponse, StorePermission } from '../storage/index.js'
 import { etcdErrors } from './errors.js'
 import type { Gateway } from './gateway.js'
-import { RpcError, toRpcError, type UnaryHandler } from './method.js'
+import { RpcError, toRpcError, type UnaryHandler } from './method-handler.js'
 
 interface PermissionMessage {
   readonly permType: number

@@ -7,7 +7,7 @@ import { etcdErrors } from './errors.js'
 import type { Gateway } from './gateway.js'
 import { addressOfPeerUrl, machineOfStore, peerUrlOf } from './identity.js'
 import type { MemberMessage } from './messages.js'
-import { RpcError, toRpcError, type UnaryHandler } from './method.js'
+import { RpcError, toRpcError, type UnaryHandler } from './method-handler.js'
 
 const unknownMember = new RpcError(etcdErrors.memberNotFound)
 

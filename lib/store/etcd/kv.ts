@@ -6,7 +6,7 @@ import type { StoreCompare, StoreOp, StoreOpResult, StorePut, StoreRange, StoreT
 import { etcdErrors } from './errors.js'
 import type { Gateway } from './gateway.js'
 import type { CompareMessage, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } from './messages.js'
-import { RpcError, toRpcError, type UnaryHandler } from './method.js'
+import { RpcError, toRpcError, type UnaryHandler } from './method-handler.js'
 
 const opsMax = 128 // The default of etcd's --max-txn-ops. It applies separately to the compares and to each branch.
 const depthMax = 16 // Nesting limit for transactions. etcd limits only the size of a request.

@@ -7,8 +7,8 @@ import { grpcCodes } from '../../io/grpc/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
 import { etcdErrors, grpcStatusOf } from './errors.js'
 import type { Gateway } from './gateway.js'
-import { type OpenStream, RpcError, type StreamHandler, toRpcError, type UnaryHandler } from './method.js'
-import { SerialQueue } from './serial.js'
+import { type OpenStream, RpcError, type StreamHandler, toRpcError, type UnaryHandler } from './method-handler.js'
+import { SerialQueue } from './serial-queue.js'
 
 const isLeaseId = (id: number): boolean => id > 0 && Number.isSafeInteger(id)
 const unknownLease = new RpcError(etcdErrors.leaseNotFound)

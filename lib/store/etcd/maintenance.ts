@@ -4,7 +4,7 @@ import { alarmNames, type StoreAlarm, type StoreAlarmType } from '../storage/ind
 import { findMemberAddress } from './cluster.js'
 import { etcdErrors } from './errors.js'
 import type { Gateway } from './gateway.js'
-import { RpcError, toRpcError, type UnaryHandler } from './method.js'
+import { RpcError, toRpcError, type UnaryHandler } from './method-handler.js'
 
 /** The etcd API version that is implemented. The suffix shows that this is not etcd. */
 const version = '3.5.0+kabuki'

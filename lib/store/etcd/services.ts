@@ -5,7 +5,7 @@ import { clusterService } from './cluster.js'
 import { kvService } from './kv.js'
 import { leaseService, serveKeepAlive } from './lease.js'
 import { maintenanceService } from './maintenance.js'
-import type { StreamHandler, UnaryHandler } from './method.js'
+import type { StreamHandler, UnaryHandler } from './method-handler.js'
 import { serveSnapshot } from './snapshot.js'
 import { serveWatch } from './watch.js'
 

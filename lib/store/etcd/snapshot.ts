@@ -7,7 +7,7 @@ import { type Failure, type Flow, sleep } from '../../runtime/actor/index.js'
 import { newSha256 } from '../../runtime/std/index.js'
 import { grpcStatusOf } from './errors.js'
 import type { Gateway } from './gateway.js'
-import type { OpenStream, StreamHandler } from './method.js'
+import type { OpenStream, StreamHandler } from './method-handler.js'
 
 const blobBytesMax = 256 << 10 // Far below what clients accept by default (4 MiB).
 const stalledRetryMs = 20

@@ -6,8 +6,8 @@ import type { Flow } from '../../runtime/actor/index.js'
 import { etcdErrors, grpcStatusOf, watchDenialOf } from './errors.js'
 import type { Gateway } from './gateway.js'
 import type { WatchCreateRequest, WatchRequest, WatchResponse } from './messages.js'
-import type { OpenStream, StreamHandler } from './method.js'
-import { SerialQueue } from './serial.js'
+import type { OpenStream, StreamHandler } from './method-handler.js'
+import { SerialQueue } from './serial-queue.js'
 import { WatchGroup, type WatchSpec, type WatchSubscriber } from './watch-group.js'
 
 const watchesPerStreamMax = 10_000

@@ -1,9 +1,8 @@
 // This module implements etcd's multi-version (MVCC) data model as a deterministic state machine, including command
 // encoding, snapshots and watches.
 
-export { checkLeaseAccess } from './access.js'
 export { type Alarm, quotaCostOf } from './alarm.js'
-export type { WatchRequest } from './audience.js'
+export { checkLeaseAccess } from './authorization.js'
 export { ByteReader, ByteWriter } from './bytes.js'
 export type { Command, CommandResult, Compare, Delete, Op, OpResult, Put, RangeOp, Txn } from './command.js'
 export { CommandReader, CommandWriter } from './command-codec.js'
@@ -14,7 +13,8 @@ export { leaseTtlSecondsMax } from './lease.js'
 export { LeaseClock } from './lease-clock.js'
 export { Mvcc } from './mvcc.js'
 export type { RangeQuery } from './range-query.js'
-export { hasPackedValue, unpackedValueBytesOf, valueBytesOf } from './shrinker.js'
 export { hashIncrementally, hashStore, restore, SnapshotRestorer, type StoreHash, snapshot } from './snapshot.js'
 export { txnOpsMaxDefault, validateTxnOps } from './txn.js'
+export { hasPackedValue, unpackedValueBytesOf, valueBytesOf } from './value-shrinker.js'
 export { type WatchDelivery, WatchHub, watchLimits } from './watch-hub.js'
+export type { WatchRequest } from './watcher-group.js'

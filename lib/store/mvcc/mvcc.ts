@@ -10,8 +10,8 @@
 
 import { unreachable } from '../../runtime/std/index.js'
 import { Auth, type Caller } from '../auth/index.js'
-import { checkCommandAccess } from './access.js'
 import { Alarms } from './alarm.js'
+import { checkCommandAccess } from './authorization.js'
 import type { Command, CommandResult, Delete, DeleteResult, Op, OpResult, Put, PutResult, RangeOp, Txn, TxnResult } from './command.js'
 import { CommandReader } from './command-codec.js'
 import { type Failure, failed, type KeyValue } from './key-value.js'

@@ -24,7 +24,7 @@ import { ByteReader, ByteWriter, createKeyCache } from './bytes.js'
 import { unbounded } from './key.js'
 import { type KeyValue, tombstone } from './key-value.js'
 import { Mvcc, type MvccOptions } from './mvcc.js'
-import { borrowValue, valueBytesOf } from './shrinker.js'
+import { borrowValue, valueBytesOf } from './value-shrinker.js'
 
 const formatVersion = 4
 const chunkBytesMin = 1 << 20

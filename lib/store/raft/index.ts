@@ -1,6 +1,5 @@
 // This module implements the Raft replicated log as a pure state machine. It depends only on lib/runtime/std.
 
-export type { AppliedChange } from './changing.js'
 export { defaultLimits, type LeaseReads, type RaftConfig, type RaftLimits } from './config.js'
 export type { PersistedRaftState } from './core.js'
 export {
@@ -19,6 +18,7 @@ export {
   type ProposedChange,
   validateMembershipChange
 } from './membership.js'
+export type { AppliedChange } from './membership-change.js'
 export type * from './message.js'
 export { majority, reachedByMajority, type VoteResult, voteResult } from './quorum.js'
 export { type ProposalResult, Raft, type Ready } from './raft.js'

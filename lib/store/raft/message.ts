@@ -79,7 +79,7 @@ export interface Append extends MessageHeader {
   readonly prevTerm: number
   readonly entries: readonly Entry[]
   readonly commit: number
-  /** Every member has the log on disk up to this index (see `forgetting.ts`). */
+  /** Every member has the log on disk up to this index (see `log-compaction.ts`). */
   readonly held?: number
 }
 

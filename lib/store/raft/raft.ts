@@ -34,16 +34,6 @@
 // suppress duplicate proposals, and does not recover from a disk that loses synced data.
 
 import { assert } from '../../runtime/std/index.js'
-import {
-  type AppliedChange,
-  applyChange,
-  leaveIfJoint,
-  proposeChange,
-  simplifyChange,
-  startLeadershipTransfer,
-  type TransferResult,
-  validateChangeProposal
-} from './changing.js'
 import type { RaftConfig } from './config.js'
 import { type PersistedRaftState, RaftCore, type ReadState } from './core.js'
 import {
@@ -55,11 +45,21 @@ import {
   scheduleEarlyElection,
   tickElection
 } from './election.js'
+import { type ElectionDetails, electionDetailsOf } from './election-details.js'
 import { forwardReads, hasReadsToForward } from './follower.js'
-import { compactFullyReplicated, compactToSnapshot } from './forgetting.js'
-import { type ElectionDetails, electionDetailsOf } from './insight.js'
 import { addRead, flush, handleOwnLogSaved, hasMessagesToFlush, idleLeaderTicks, tickLeader } from './leader.js'
+import { compactFullyReplicated, compactToSnapshot } from './log-compaction.js'
 import type { Membership, MembershipChangeError, ProposedChange } from './membership.js'
+import {
+  type AppliedChange,
+  applyChange,
+  leaveIfJoint,
+  proposeChange,
+  simplifyChange,
+  startLeadershipTransfer,
+  type TransferResult,
+  validateChangeProposal
+} from './membership-change.js'
 import type { CommittedPosition, Entry, HardState, Message, Snapshot, SnapshotMeta } from './message.js'
 import { type RaftStatus, statusOf } from './status.js'
 import { step } from './step.js'

@@ -1,7 +1,7 @@
 // Packs the envtest folder as a gzipped POSIX ustar archive, which is the format that `setup-envtest sideload` takes.
 
 import { gzipSync } from 'node:zlib'
-import type { EnvtestScripts } from './folder.js'
+import type { EnvtestScripts } from './binaries-folder.js'
 
 const blockBytes = 512
 const checksumOffset = 148

@@ -1,10 +1,10 @@
 // Applies an installation to a cluster. It points the webhooks at the program, and binds the roles to the program's group.
 
+import { applyPrerequisite } from '../apply-prerequisite.js'
 import { ApiError, type Client, type KubernetesObject } from '../client.js'
-import { applyPrerequisite } from '../define.js'
-import { type Installation, kindAndName, type SourcedObject } from './installation.js'
-import { hasKindIn, webhookKinds } from './kinds.js'
-import type { RoleGrant } from './rights.js'
+import { hasKindIn, webhookKinds } from './installed-kinds.js'
+import type { RoleGrant } from './operator-roles.js'
+import { type Installation, kindAndName, type SourcedObject } from './read-installation.js'
 
 /** A role that is bound to a program, with its rules as stored in the cluster. */
 export interface BoundRole extends RoleGrant {

@@ -9,7 +9,7 @@ import { applyJsonPatch, applyMergePatch, type Json } from '../../kubernetes/obj
 import { readDocuments } from '../../kubernetes/yaml/index.js'
 import type { KubernetesObject } from '../client.js'
 import { type Customize, readYamlFile } from '../manifest-files.js'
-import { hasKindIn, installedKinds, moveToNamespace, namespacePlaceholder, webhookKinds } from './kinds.js'
+import { hasKindIn, installedKinds, moveToNamespace, namespacePlaceholder, webhookKinds } from './installed-kinds.js'
 
 /** Selects the objects that a patch applies to. All fields except the selectors are regular expressions. */
 interface PatchTarget {

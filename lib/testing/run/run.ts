@@ -8,11 +8,11 @@ import { isMap } from '../../kubernetes/object/index.js'
 import type { Account } from '../accounts.js'
 import type { Client } from '../client.js'
 import { install, webhooksOf } from './install.js'
-import { type InstallOptions, readInstallation } from './installation.js'
 import { freeLeases } from './leases.js'
-import { createIsolatedNetwork, hostNetwork } from './namespaces.js'
+import { createIsolatedNetwork, hostNetwork } from './linux-namespaces.js'
 import { checkOptions, type OptionTypes } from './options.js'
 import { Program, type Programs, type ReplicaOptions, replicaOptionTypes } from './program.js'
+import { type InstallOptions, readInstallation } from './read-installation.js'
 import { WebhookRelay, webhookFolder } from './webhook-relay.js'
 
 export interface RunOptions extends InstallOptions, ReplicaOptions {

@@ -1,4 +1,4 @@
-// Compiles a user's TypeScript or JavaScript file and its relative imports into one ES module (../compiled.ts). Types are not checked.
+// Compiles a user's TypeScript or JavaScript file and its relative imports into one ES module (../compiled-module.ts). Types are not checked.
 //
 // Guarantee: line numbers within each file are preserved. Each error is one sentence with the file and line.
 

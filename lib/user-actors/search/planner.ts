@@ -6,11 +6,11 @@
 import { integerBelow, pick, type Random, seededRandom } from '../../runtime/std/index.js'
 import { type ActionName, isMessageAction } from '../steps/index.js'
 import type { SearchBounds } from './bounds.js'
-import { anySendPrefix } from './classes.js'
+import { anySendPrefix } from './event-classes.js'
 import { type PlanResult, releaseTriggers, type SearchPlan, type SearchRule } from './plan.js'
+import { RuleTargets } from './rule-targets.js'
 import { type FaultProfileName, faultProfiles, type SearchStrategy, strategies } from './strategies.js'
-import { RuleTargets } from './targets.js'
-import { pickWeighted } from './weighted.js'
+import { pickWeighted } from './weighted-choice.js'
 
 /**
  * These three constants are the fractions of runs that also get their seed's scheduled faults, that start with a period

@@ -1,8 +1,8 @@
 // Runs one plan of the search.
 
 import { type LoadedSystem, type SimulateOptions, type SupervisorFactory, simulate } from '../index.js'
-import { PlanGuide } from './guide.js'
 import type { PlanResult, SearchPlan } from './plan.js'
+import { PlanGuide } from './plan-guide.js'
 import { rolesOf } from './roles.js'
 
 export function createPlanRunner(

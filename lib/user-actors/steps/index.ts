@@ -1,6 +1,6 @@
 // Steps are faults that target specific events of a simulated system. This folder parses, performs and describes them.
 
-export type { ActorEvent, EventTracker, Fields } from './events.js'
+export type { ActorEvent, EventTracker, Fields } from './event-tracker.js'
 export {
   type ActionName,
   type EventKind,

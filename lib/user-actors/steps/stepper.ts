@@ -6,9 +6,9 @@
 import type { SimulatedCluster } from '../../faults/sim/index.js'
 import { type ActorFacts, type Envelope, type Failure, machineOf } from '../../runtime/actor/index.js'
 import type { Interceptor, SimThread } from '../../runtime/sim/index.js'
-import { type ActorEvent, EventTracker } from './events.js'
-import { describeRelease, describeStep } from './sentences.js'
+import { type ActorEvent, EventTracker } from './event-tracker.js'
 import { type EventRef, type FaultStep, isMessageAction, type StepAction, stepsMax } from './step.js'
+import { describeRelease, describeStep } from './step-descriptions.js'
 import { buildStory, type FactChange, type StoryLine, type TakenStep } from './story.js'
 
 export interface StepGuide {

@@ -1,8 +1,8 @@
 // Describes a run as a list of sentences that cover its steps, their consequences, and the last changes of the actors' facts.
 
-import type { ActorEvent } from './events.js'
-import { describeFacts, describeRelease, describeRestart, describeStep } from './sentences.js'
+import type { ActorEvent } from './event-tracker.js'
 import type { FaultStep } from './step.js'
+import { describeFacts, describeRelease, describeRestart, describeStep } from './step-descriptions.js'
 
 export interface TakenStep {
   step: FaultStep

@@ -6,9 +6,9 @@ import type { AnyActor } from '../../runtime/actor/index.js'
 import { immediatePort, runWorker, type ThreadListener } from '../../runtime/threads/index.js'
 import { type ActorReport, actorNameOf, loadSystem, wrapUserActor } from '../index.js'
 import { importCompiled } from '../node/index.js'
-import { createCallWriter } from './calls.js'
-import { RunEventLog } from './sightings.js'
-import { type SystemWorkerConfig, workerConfigKey } from './worker-order.js'
+import { createCallWriter } from './current-calls.js'
+import { RunEventLog } from './event-log.js'
+import { type SystemWorkerConfig, workerConfigKey } from './worker-config.js'
 
 const { compiled, place: logOptions, calls } = getEnvironmentData(workerConfigKey) as SystemWorkerConfig
 const eventLog = new RunEventLog(logOptions)

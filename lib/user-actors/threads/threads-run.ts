@@ -14,9 +14,9 @@ import { machineOf } from '../../runtime/actor/index.js'
 import { Runtime, TraceMerger } from '../../runtime/threads/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import { type LoadedSystem, RunChecker, type RunVerdict, restartPolicy, turnTimeoutMessage, turnTimeoutMs } from '../index.js'
-import { allocateCallsMemory, readCurrentCall } from './calls.js'
-import { type LoggedRunEvent, RunEventLog } from './sightings.js'
-import { type SystemWorkerConfig, workerConfigKey } from './worker-order.js'
+import { allocateCallsMemory, readCurrentCall } from './current-calls.js'
+import { type LoggedRunEvent, RunEventLog } from './event-log.js'
+import { type SystemWorkerConfig, workerConfigKey } from './worker-config.js'
 
 export interface ThreadsRunOptions {
   readonly system: LoadedSystem

@@ -2,8 +2,8 @@
 // off and on. Members also restore all of this from snapshots.
 
 import { pick } from '../../runtime/std/index.js'
-import { randomBetween, withProbability } from '../draw.js'
-import { noKeyValueLoad } from '../store/side-run.js'
+import { randomBetween, withProbability } from '../random-values.js'
+import { noKeyValueLoad } from '../store/feature-run.js'
 import { defineStoreWorkload } from '../store/workload.js'
 
 export const auth = defineStoreWorkload({

@@ -4,9 +4,9 @@ import { type Flow, sleep } from '../../runtime/actor/index.js'
 import type { Random } from '../../runtime/std/index.js'
 import { pick } from '../../runtime/std/index.js'
 import type { StoreAccess, StoreAuthChange, StoreAuthQuery, StoreOp, StorePermission } from '../../store/storage/index.js'
-import { randomBetween } from '../draw.js'
+import { randomBetween } from '../random-values.js'
 import type { RunControl } from '../store/client.js'
-import { type AuthRecorder, authKeyPrefixes, keysPerPrefix, rangeOfPrefix, rootUser } from './log.js'
+import { type AuthRecorder, authKeyPrefixes, keysPerPrefix, rangeOfPrefix, rootUser } from './auth-recorder.js'
 import type { AuthSession } from './session.js'
 
 /** The relative weights of the operations that administrators perform. */

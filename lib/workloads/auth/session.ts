@@ -5,8 +5,8 @@ import { ask, type Flow, type Outcome, sleep } from '../../runtime/actor/index.j
 import type { Random } from '../../runtime/std/index.js'
 import { pick } from '../../runtime/std/index.js'
 import type { StoreAuthChange, StoreAuthQuery, StoreAuthResponse, StoreCaller, StoreRange, StoreTxn } from '../../store/storage/index.js'
-import type { StoreHistoryRecorder, StoreMemberRef } from '../recorder.js'
-import { type AuthMember, type AuthRecorder, requiredPermissionsOf } from './log.js'
+import type { StoreHistoryRecorder, StoreMemberRef } from '../store-history-recorder.js'
+import { type AuthMember, type AuthRecorder, requiredPermissionsOf } from './auth-recorder.js'
 
 /** How a client authenticates. `trusted` is an internal component, which the store does not authenticate. */
 export type AuthMethod = 'token' | 'certificate' | 'nothing' | 'trusted'

@@ -2,10 +2,10 @@
 
 import type { RunListener, RunOptions, WorkloadRun } from '../run.js'
 import type { Workload } from '../workload.js'
-import type { ClusterActors } from './cast.js'
-import { clusterEvents, requiredClusterEvents } from './events.js'
-import { clusterDurationMs, clusterFaults, generateClusterRunConfig } from './plan.js'
+import type { ClusterActors } from './cluster-actors.js'
+import { clusterEvents, requiredClusterEvents } from './coverage-events.js'
 import { ClusterRun } from './run.js'
+import { clusterDurationMs, clusterFaults, generateClusterRunConfig } from './run-config.js'
 
 export interface ClusterWorkload extends Workload {
   readonly scope: 'cluster'

@@ -6,8 +6,8 @@ import type { ApiInvocation, ApiOperation, ApiOutcome, ApiState } from '../../ch
 import { type ApiResult, formatQuery, isStatus, type Resource, resourcePath, resources } from '../../kubernetes/client/index.js'
 import { type ApiList, type ApiObject, objectKey } from '../../kubernetes/object/index.js'
 import { integerBelow } from '../../runtime/std/index.js'
-import { customKindOfUser, customObjectOf, definitionOf, policyResources, quotaName, quotaOf, roleOf } from './laws.js'
 import { managedKinds } from './managed/index.js'
+import { customKindOfUser, customObjectOf, definitionOf, policyResources, quotaName, quotaOf, roleOf } from './policy-objects.js'
 import { counterCount, defaultUserMix, ownConfigMapCount, sharedConfigMapCount, type UserAction, type UserOptions } from './user-mix.js'
 import {
   counterOf,

@@ -6,9 +6,9 @@ import { ask, type Flow, type Outcome, sleep } from '../../runtime/actor/index.j
 import type { World } from '../../runtime/sim/index.js'
 import type { Random } from '../../runtime/std/index.js'
 import { pick } from '../../runtime/std/index.js'
-import { randomBetween } from '../draw.js'
-import type { StoreMemberRef } from '../recorder.js'
+import { randomBetween } from '../random-values.js'
 import type { RunControl } from '../store/client.js'
+import type { StoreMemberRef } from '../store-history-recorder.js'
 
 export interface LeaseLoad {
   readonly clients: number

@@ -1,8 +1,8 @@
 // The `lease` workload grants, renews, revokes and queries leases with keys, on members whose clocks may be wrong.
 
 import { pick } from '../../runtime/std/index.js'
-import { randomBetween, withProbability } from '../draw.js'
-import { noKeyValueLoad } from '../store/side-run.js'
+import { randomBetween, withProbability } from '../random-values.js'
+import { noKeyValueLoad } from '../store/feature-run.js'
 import { defineStoreWorkload } from '../store/workload.js'
 
 export const lease = defineStoreWorkload({

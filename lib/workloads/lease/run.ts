@@ -4,9 +4,9 @@ import { checkLeases, type LeaderObservation, type LeaseHistory, type LeaseOpera
 import { type Injection, type PendingResult, rootMachine, type World } from '../../runtime/sim/index.js'
 import { forkSeed, type Random, seededRandom } from '../../runtime/std/index.js'
 import type { RunControl } from '../store/client.js'
-import type { StoreEventName } from '../store/events.js'
-import type { StoreRunConfig } from '../store/plan.js'
-import type { FeatureRun, FeatureVerdict } from '../store/side-run.js'
+import type { StoreEventName } from '../store/coverage-events.js'
+import type { FeatureRun, FeatureVerdict } from '../store/feature-run.js'
+import type { StoreRunConfig } from '../store/run-config.js'
 import { LeaseClient, type LeaseLoad, LeaseRecorder } from './client.js'
 
 /** The highest rate at which a drifting clock can run (see lib/runtime/sim/nemesis.ts). */

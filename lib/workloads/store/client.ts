@@ -3,8 +3,8 @@
 import { ask, type Flow, type Outcome, sleep } from '../../runtime/actor/index.js'
 import { integerBelow, pick, type Random } from '../../runtime/std/index.js'
 import type { StoreCompare, StoreKeyValue, StoreOp, StoreRange, StoreTxn, StoreTxnResponse } from '../../store/storage/index.js'
-import type { StoreHistoryRecorder, StoreMemberRef } from '../recorder.js'
-import type { StoreMix, StoreRunConfig } from './plan.js'
+import type { StoreHistoryRecorder, StoreMemberRef } from '../store-history-recorder.js'
+import type { StoreMix, StoreRunConfig } from './run-config.js'
 
 export const keyPrefix = 'k/'
 export const keyEnd = 'k0' // The first key that sorts after all keys with the prefix.

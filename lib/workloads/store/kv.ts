@@ -1,7 +1,7 @@
 // The `kv` workload uses single keys like most clients: puts, deletes, all kinds of ranges, compactions and a few watches.
 
 import { pick } from '../../runtime/std/index.js'
-import { randomBetween, withProbability } from '../draw.js'
+import { randomBetween, withProbability } from '../random-values.js'
 import { defineStoreWorkload } from './workload.js'
 
 export const kv = defineStoreWorkload({

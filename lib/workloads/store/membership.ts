@@ -2,7 +2,7 @@
 // time, and leadership is transferred.
 
 import { pick } from '../../runtime/std/index.js'
-import { randomBetween, withProbability } from '../draw.js'
+import { randomBetween, withProbability } from '../random-values.js'
 import { defineStoreWorkload } from './workload.js'
 
 export const membership = defineStoreWorkload({

@@ -1,7 +1,7 @@
 // The `txn` workload runs multi-key transactions and compare-and-swap, with many clients on few keys so that they conflict.
 
 import { pick } from '../../runtime/std/index.js'
-import { randomBetween, withProbability } from '../draw.js'
+import { randomBetween, withProbability } from '../random-values.js'
 import { defineStoreWorkload } from './workload.js'
 
 export const txn = defineStoreWorkload({

@@ -3,9 +3,9 @@
 import { type Flow, open, sleep } from '../../runtime/actor/index.js'
 import type { Random } from '../../runtime/std/index.js'
 import { pick } from '../../runtime/std/index.js'
-import type { StoreHistoryRecorder, StoreMemberRef } from '../recorder.js'
+import type { StoreHistoryRecorder, StoreMemberRef } from '../store-history-recorder.js'
 import { keyEnd, keyPrefix, type RunControl } from './client.js'
-import type { WatcherMix } from './plan.js'
+import type { WatcherMix } from './run-config.js'
 
 const openTimeoutMs = 500
 const pauseMs = 20

@@ -3,9 +3,9 @@
 import { crc32c, type Random } from '../../runtime/std/index.js'
 import type { RunListener, RunOptions, StoreActors, WorkloadRun } from '../run.js'
 import type { Workload } from '../workload.js'
-import { type StoreEventName, storeEvents } from './events.js'
-import { generateStoreRunConfig, type StoreLoad, storeDurationMs, storeFaults } from './plan.js'
+import { type StoreEventName, storeEvents } from './coverage-events.js'
 import { StoreRun } from './run.js'
+import { generateStoreRunConfig, type StoreLoad, storeDurationMs, storeFaults } from './run-config.js'
 
 export interface StoreWorkload extends Workload {
   readonly scope: 'store'

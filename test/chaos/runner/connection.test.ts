@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
-import { ApiConnection } from '../../../lib/chaos/runner/connection.js'
+import { ApiConnection } from '../../../lib/chaos/runner/api-connection.js'
 import { ensurePki } from '../../../lib/cluster/index.js'
 
 t.test('a watch that is rejected with a plain-text response yields no events', async t => {

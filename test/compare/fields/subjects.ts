@@ -2,7 +2,7 @@
 
 import { apiVersionOf, type Kind } from '../../../lib/kubernetes/kinds/index.js'
 import type { Schema } from '../../../lib/kubernetes/object/index.js'
-import { collectionOf } from '../stage.js'
+import { collectionOf } from '../scenario-context.js'
 import { kinds } from '../version.js'
 import type { Path } from './field.js'
 

@@ -7,8 +7,8 @@ import t from 'tap'
 import { runcCapabilities } from '../../../lib/containers/runtime/runc-runtime.js'
 import { simulatedCapabilities } from '../../../lib/containers/simulated/runtime.js'
 import { standInCapabilities } from '../../../lib/containers/stand-in/stand-in-runtime.js'
+import { containerSkipReason } from '../../e2e/containers/host-requirements.js'
 import { startRegistry } from '../../e2e/containers/registry.js'
-import { containerSkipReason } from '../../e2e/containers/system.js'
 import { runtimeContract } from './suite.js'
 
 t.test('the simulated runtime passes the runtime contract', t =>

@@ -224,8 +224,8 @@ t.test(
     const folder = t.testdir()
     const ports = new URL('../../../lib/containers/filesystem/', import.meta.url)
     const script = `
-    const { ShellVolumes } = await import('${ports}volumes/volumes.js'), { viewOf } = await import('${ports}mount-points.js')
-    const open = () => new ShellVolumes({ nowMs: Date.now, folders: () => ({ volumes: process.argv[1], marks: process.argv[1] + '/marks' }) }).set({ name: 'claim', files: {}, lasts: true }).then(viewOf)
+    const { ShellVolumes } = await import('${ports}volumes/volumes.js'), { rootViewOf } = await import('${ports}mount-points.js')
+    const open = () => new ShellVolumes({ nowMs: Date.now, folders: () => ({ volumes: process.argv[1], marks: process.argv[1] + '/marks' }) }).set({ name: 'claim', files: {}, lasts: true }).then(rootViewOf)
     const tried = work => work.then(() => 'ok', error => error.code), files = await open()
     await files.writeFile('/kept', 'precious')
     const said = [await tried(files.writeFile('/large', new Uint8Array(2 << 20)))]

@@ -1,7 +1,7 @@
 // Tests the HTTP responses and the output of the agnhost stand-in.
 
 import t from 'tap'
-import { agnhost, runProgram } from './play.js'
+import { agnhost, runProgram } from './program-harness.js'
 
 t.test('the agnhost server subcommands respond to requests', async t => {
   const { recorded, get } = runProgram(agnhost, undefined, ['netexec', '--http-port=8083', '--udp-port', '8084'])

@@ -1,6 +1,7 @@
 // Tests when the cert-manager stand-in issues certificates, and the Secrets and statuses that it produces.
 
 import t from 'tap'
+import { caBundlePatch } from '../../../lib/containers/images/cert-manager/ca-injector.js'
 import {
   type Certificate,
   certificateStatusOf,
@@ -13,7 +14,6 @@ import {
   type TlsSecret
 } from '../../../lib/containers/images/cert-manager/certificates.js'
 import { certificatesFor } from '../../../lib/containers/images/cert-manager/ingresses.js'
-import { caBundlePatch } from '../../../lib/containers/images/cert-manager/injection.js'
 import { issuerReadinessOf } from '../../../lib/containers/images/cert-manager/issuers.js'
 import { parseTime } from '../../../lib/kubernetes/object/index.js'
 

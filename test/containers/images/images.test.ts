@@ -4,10 +4,10 @@ import t from 'tap'
 import { argvOf, imageOf, parseImage, resolveImage, withoutEntrypointScript } from '../../../lib/containers/images/index.js'
 import { commandKind } from '../../../lib/containers/images/redis/commands.js'
 import { formatReply } from '../../../lib/containers/images/redis/protocol.js'
-import { bootstrapObjectsFor } from '../../../lib/containers/images/unknown/made-objects.js'
+import { bootstrapObjectsFor } from '../../../lib/containers/images/unknown/bootstrap-objects.js'
 import { withCaBundle } from '../../../lib/containers/images/webhook-certgen.js'
 import { applyResourceLimits } from '../../../lib/containers/stand-in/container.js'
-import { agnhost, runProgram, runSync } from './play.js'
+import { agnhost, runProgram, runSync } from './program-harness.js'
 
 t.test('image references are parsed and normalized', async t => {
   const digest = `sha256:${'a'.repeat(64)}`

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import type { ShellFiles } from '../../../lib/containers/shell/index.js'
-import { runProgram } from './play.js'
+import { runProgram } from './program-harness.js'
 
 t.test('nginx and httpd serve a welcome page, log requests and exit on SIGTERM', async t => {
   for (const [image, name] of [

@@ -12,7 +12,7 @@ import { type Hierarchy, parseHierarchies } from '../../../lib/containers/runc/c
 import { NodeCgroups } from '../../../lib/containers/runc/cgroups/index.js'
 import { cgroupSettings } from '../../../lib/containers/runc/cgroups/limits.js'
 import { runInUserNamespace } from '../../../lib/io/namespace/node/index.js'
-import { containerSkipReason } from '../../e2e/containers/system.js'
+import { containerSkipReason } from '../../e2e/containers/host-requirements.js'
 
 const skip = process.platform !== 'linux' && 'NO /proc HERE'
 const unlimited = { cpuShares: 2, cpuPeriodMicros: 100_000 }

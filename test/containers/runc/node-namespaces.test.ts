@@ -3,7 +3,7 @@
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { runInUserNamespace } from '../../../lib/io/namespace/node/index.js'
-import { containerSkipReason } from '../../e2e/containers/system.js'
+import { containerSkipReason } from '../../e2e/containers/host-requirements.js'
 
 t.test(
   "killing a node's thread removes its namespaces without closing other threads' descriptors",

@@ -1,7 +1,7 @@
 // Tests how keys edit text in the simulated shell's vi.
 
 import t from 'tap'
-import { ViEditor } from '../../../lib/containers/shell/node/terminal/editor.js'
+import { ViEditor } from '../../../lib/containers/shell/node/terminal/vi-editor.js'
 
 const esc = '\x1b'
 const rows: [name: string, keys: string, text: string, message?: string | RegExp][] = [

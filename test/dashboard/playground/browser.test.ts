@@ -5,8 +5,8 @@ import { readFileSync } from 'node:fs'
 import type { AddressInfo, Socket } from 'node:net'
 import type { BrowserContextOptions, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
-import { playgroundSite, serveSite } from '../../../bin/commands/playground/page-folder.js'
-import { systemSite } from '../../../bin/commands/playground/system-page.js'
+import { playgroundSite, serveSite } from '../../../bin/commands/playground/static-site.js'
+import { systemSite } from '../../../bin/commands/playground/system-site.js'
 import { readSubmittedExperiment } from '../../../lib/chaos/experiment/index.js'
 import { PlaygroundPlayer, type PlaygroundRun, playgroundFactory } from '../../../lib/dashboard/playground/index.js'
 import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
@@ -15,12 +15,12 @@ import { runInSimulator } from '../../../lib/simulation/node/experiment-host.js'
 import { runSeed as runStore } from '../../../lib/simulation/node/store-seed.js'
 import { isLong, skipUnlessLong } from '../../long.js'
 import { openChromium, unlessChromium } from '../browser.js'
-import { playFromBundle } from './built-world.js'
-import { playgroundActors, webManifest } from './cast.js'
+import { playFromBundle } from './bundle-runner.js'
 import { exampleFile, findFailingRun } from './examples.js'
+import { playgroundActors, webManifest } from './fixture-cluster.js'
 
 const timeout = 120_000
-const idleMs = 3_500 // By this time, the dashboard has requested everything that it preloads (see `later.tsx`).
+const idleMs = 3_500 // By this time, the dashboard has requested everything that it preloads (see `lazy-view.tsx`).
 
 const textOf = (name: string): string => {
   const content = playgroundSite().get(name)

@@ -6,7 +6,7 @@ import { formatLink, Playground, PlaygroundPlayer, playgroundFactory, readLink }
 import { findAdjacentStep, ringAt, stepAt, tourAt } from '../../../lib/dashboard/views/index.js'
 import { SimulatedCluster } from '../../../lib/faults/sim/index.js'
 import { isLong } from '../../long.js'
-import { playgroundActors } from './cast.js'
+import { playgroundActors } from './fixture-cluster.js'
 
 const ms = 1000
 const [c0, c1, c2] = [0, 1, 2].map(number => `control-${number}/store`)

@@ -4,7 +4,7 @@ import t from 'tap'
 import { ClusterHistory } from '../../../lib/dashboard/cluster-history/index.js'
 import { Playground, PlaygroundPlayer, playgroundFactory } from '../../../lib/dashboard/playground/index.js'
 import { matchesSearchTerms, parseSearchTerms } from '../../../lib/runtime/trace/index.js'
-import { playgroundActors, webManifest } from './cast.js'
+import { playgroundActors, webManifest } from './fixture-cluster.js'
 
 const second = 1_000_000
 const tenth = second / 10

@@ -17,7 +17,7 @@ import {
   topicOf,
   topics
 } from '../../../lib/dashboard/views/index.js'
-import { message, raft, store } from './talk.js'
+import { message, raft, store } from './message-builders.js'
 
 const allTopics = new Set(topics)
 const singleLane = key => ({ key, machine: key.split('/')[0], actors: [key] })

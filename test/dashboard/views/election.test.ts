@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { findCampaigns } from '../../../lib/dashboard/views/index.js'
-import { historyFrom, raft, store } from './talk.js'
+import { historyFrom, raft, store } from './message-builders.js'
 
 const [a, b, c] = ['c0/store', 'c1/store', 'c2/store']
 const second = 1_000_000

@@ -4,7 +4,7 @@ import t from 'tap'
 import { ClusterHistory } from '../../../lib/dashboard/cluster-history/index.js'
 import { Playground } from '../../../lib/dashboard/playground/index.js'
 import { problemsAt, Story } from '../../../lib/dashboard/views/index.js'
-import { playgroundActors, webManifest } from '../playground/cast.js'
+import { playgroundActors, webManifest } from '../playground/fixture-cluster.js'
 
 const second = 1_000_000
 

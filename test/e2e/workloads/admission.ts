@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ensurePki } from '../../../lib/cluster/pki/pki.js'
 import { until } from '../cluster.js'
-import type { WorkloadScenario } from './topic.js'
+import type { WorkloadScenario } from './scenario.js'
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
 const name = 'hook'

@@ -7,8 +7,8 @@ import { SimulatedCluster } from '../../../lib/faults/sim/index.js'
 import { runSteps, ThreadsHost } from '../../../lib/faults/threads/index.js'
 import { machineOf, type Outcome, type Ref } from '../../../lib/runtime/actor/index.js'
 import type { Bundle } from '../../runtime/threads/bundle.js'
+import { policy, supervisor } from './actor-catalog.js'
 import type { ActorPlacement } from './model.js'
-import { policy, supervisor } from './roster.js'
 
 export interface StackingHost {
   readonly actors: readonly ActorPlacement[]

@@ -1,9 +1,9 @@
 // Runs one fault of the table against one kind of target. The cluster starts healthy, the fault takes effect and outlasts a shorter fault
 // of the same kind, and the cluster recovers when it ends.
 
-import type { TargetCase, TargetCases } from './aims.js'
-import { type ClusterUnderTest, eventually } from './subject.js'
-import { podsPath } from './works.js'
+import { type ClusterUnderTest, eventually } from './cluster-under-test.js'
+import { podsPath } from './health-checks.js'
+import type { TargetCase, TargetCases } from './target-cases.js'
 
 export interface FaultRow {
   /** The fault, without its targets. */

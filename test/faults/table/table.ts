@@ -3,17 +3,17 @@
 
 import type { Test } from 'tap'
 import { isLong } from '../../long.js'
-import { dns } from './aims.js'
+import { type ClusterUnderTest, eventually } from './cluster-under-test.js'
+import { canRunPodOn } from './health-checks.js'
 import { cleanUp, type FaultRow, runRow } from './row.js'
 import { apiRows } from './rows/api.js'
 import { clockRows } from './rows/clocks.js'
+import { componentRows } from './rows/components.js'
 import { diskRows } from './rows/disks.js'
 import { linkRows } from './rows/links.js'
 import { nodeRows } from './rows/nodes.js'
-import { componentRows } from './rows/parts.js'
 import { podRows } from './rows/pods.js'
-import { type ClusterUnderTest, eventually } from './subject.js'
-import { canRunPodOn } from './works.js'
+import { dns } from './target-cases.js'
 
 export const rows: readonly FaultRow[] = [
   ...componentRows, // These rows cover kill and pause.

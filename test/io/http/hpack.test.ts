@@ -4,7 +4,7 @@
 import { connect } from 'node:http2'
 import { type AddressInfo, createServer } from 'node:net'
 import t from 'tap'
-import { HpackDecoder } from '../../../lib/io/http/node/http2/field-decoder.js'
+import { HpackDecoder } from '../../../lib/io/http/node/http2/hpack-decoder.js'
 import { field, integer, serveOn, text } from './http2-frames.js'
 
 const hex = (digits: string): Buffer => Buffer.from(digits.replaceAll(' ', ''), 'hex')

@@ -2,9 +2,9 @@
 // in the titles are sections of RFC 9113.
 
 import t from 'tap'
-import { HpackDecoder } from '../../../lib/io/http/node/http2/field-decoder.js'
 import { flags, frameHeadBytes, frameTypes, settingsFrame, uint32Frame } from '../../../lib/io/http/node/http2/frames.js'
-import { encodeHeaderBlock } from '../../../lib/io/http/node/http2/head-writer.js'
+import { HpackDecoder } from '../../../lib/io/http/node/http2/hpack-decoder.js'
+import { encodeHeaderBlock } from '../../../lib/io/http/node/http2/hpack-encoder.js'
 import {
   bodyBytesMax,
   emptyBuffer,

@@ -1,7 +1,7 @@
 // Tests which requests the audit policy selects, and what the audit log records about them.
 
 import t from 'tap'
-import { legacyLine } from '../../../lib/kubernetes/apiserver/audit/log-outlet.js'
+import { legacyLine } from '../../../lib/kubernetes/apiserver/audit/log-backend.js'
 import { evaluateAuditPolicy } from '../../../lib/kubernetes/apiserver/audit/policy.js'
 import { type AuditPolicy, parseAuditPolicy } from '../../../lib/kubernetes/apiserver/index.js'
 import { type AnyActor, reject } from '../../../lib/runtime/actor/index.js'

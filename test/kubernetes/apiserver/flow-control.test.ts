@@ -8,7 +8,7 @@ import { defaultFlowSchemas, defaultPriorityLevels } from '../../../lib/kubernet
 import { QueueSet, type SeatRequest } from '../../../lib/kubernetes/apiserver/flowcontrol/fair-queuing.js'
 import { matchesFlowSchema, sortByPrecedence } from '../../../lib/kubernetes/apiserver/flowcontrol/flow-schemas.js'
 import { RetryAfterTracker } from '../../../lib/kubernetes/apiserver/flowcontrol/retry-after.js'
-import { allocateSeats, computeSeatShares } from '../../../lib/kubernetes/apiserver/flowcontrol/shares.js'
+import { allocateSeats, computeSeatShares } from '../../../lib/kubernetes/apiserver/flowcontrol/seat-allocation.js'
 import { shuffleShard } from '../../../lib/kubernetes/apiserver/flowcontrol/shuffle-sharding.js'
 import { sliceMs } from '../../../lib/kubernetes/apiserver/flowcontrol/time-slices.js'
 import type { ApiServer } from '../../../lib/kubernetes/apiserver/index.js'

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { contextSpecific, der, encodePem, octetString, oid, sequence, set, tags } from '../../../lib/io/crypto/node/x509/der.js'
-import { recordCsrSourceAddress, reviewServingCsr } from '../../../lib/kubernetes/apiserver/real-nodes/serving-request.js'
+import { recordCsrSourceAddress, reviewServingCsr } from '../../../lib/kubernetes/apiserver/real-nodes/serving-csr-approval.js'
 import { checkKubeletVersionSkew } from '../../../lib/kubernetes/apiserver/real-nodes/version-skew.js'
 import { gatesOf } from '../../../lib/kubernetes/gates/index.js'
 

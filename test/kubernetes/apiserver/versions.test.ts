@@ -1,5 +1,5 @@
 // Replays the requests in versions.txt, whose responses differ between Kubernetes versions. The syntax extends that of
-// attempts.txt:
+// forbidden-requests.txt:
 //
 //     GET /path => items.0.kind <= TYPE    records that field of the response, and sends that Accept header
 //       1.35 422 Invalid …                 the response from that version on
@@ -13,8 +13,8 @@ import t from 'tap'
 import { parseTokenFile } from '../../../lib/kubernetes/apiserver/index.js'
 import { kubernetesVersions } from '../../../lib/kubernetes/gates/index.js'
 import { TestCluster } from './fixture-cluster.js'
-import { TranscriptClient } from './fixture-play.js'
-import { formatResponse, splitTranscript } from './told.js'
+import { TranscriptClient } from './fixture-transcript-client.js'
+import { formatResponse, splitTranscript } from './transcript-format.js'
 
 const file = 'test/kubernetes/apiserver/versions.txt'
 const [recorded, upstream] = process.env.KABUKI_RECORD?.split('=') ?? []

@@ -4,7 +4,7 @@ import t from 'tap'
 import { resources } from '../../../lib/kubernetes/client/index.js'
 import type { Deployment, HorizontalPodAutoscaler, Pod } from '../../../lib/kubernetes/kinds/index.js'
 import { encodeJson } from '../client/fake-api.js'
-import { ControllerTestCluster } from './cluster.js'
+import { ControllerTestCluster } from './fixture-cluster.js'
 import { killRandomThreads } from './thread-killer.js'
 
 const name = 'web'

@@ -6,8 +6,8 @@ import type { ClusterRole, Deployment, Event, Node, Pod, PolicyRule, Service } f
 import { providedNodeIpAnnotation, uninitializedTaint } from '../../../lib/kubernetes/names/index.js'
 import type { Actor, Ref } from '../../../lib/runtime/actor/index.js'
 import { integerBelow } from '../../../lib/runtime/std/index.js'
-import { ControllerTestCluster, setImage } from './cluster.js'
 import type { FakeNodeProtocol } from './fake-node.js'
+import { ControllerTestCluster, setImage } from './fixture-cluster.js'
 
 t.test('a silent node becomes Unknown within one check after its grace period', async t => {
   const cluster = new ControllerTestCluster({ seed: 8 })

@@ -3,7 +3,7 @@
 import t from 'tap'
 import { resources } from '../../../lib/kubernetes/client/index.js'
 import type { EndpointSlice, Endpoints, Pod } from '../../../lib/kubernetes/kinds/index.js'
-import { ControllerTestCluster } from './cluster.js'
+import { ControllerTestCluster } from './fixture-cluster.js'
 
 t.test('the EndpointSlices and Endpoints of a Service track its pods', async t => {
   const cluster = new ControllerTestCluster({ seed: 5 })

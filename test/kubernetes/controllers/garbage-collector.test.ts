@@ -4,7 +4,7 @@ import t from 'tap'
 import { type Resource, resources } from '../../../lib/kubernetes/client/index.js'
 import type { Event, Namespace, ReplicaSet } from '../../../lib/kubernetes/kinds/index.js'
 import { type ApiObject, controllerOf } from '../../../lib/kubernetes/object/index.js'
-import { ControllerTestCluster } from './cluster.js'
+import { ControllerTestCluster } from './fixture-cluster.js'
 
 t.test('the garbage collector implements Background, Foreground and Orphan deletion', async t => {
   for (const propagationPolicy of ['Background', 'Foreground', 'Orphan']) {

@@ -2,9 +2,9 @@
 
 import t from 'tap'
 import { resources } from '../../../lib/kubernetes/client/index.js'
-import { isJobFinished } from '../../../lib/kubernetes/controllers/job/job-look.js'
+import { isJobFinished } from '../../../lib/kubernetes/controllers/job/job-snapshot.js'
 import type { Event, Job, Pod } from '../../../lib/kubernetes/kinds/index.js'
-import { ControllerTestCluster } from './cluster.js'
+import { ControllerTestCluster } from './fixture-cluster.js'
 import { killRandomThreads } from './thread-killer.js'
 
 t.test('a resumed Job records one Resumed event, even if the watch of Jobs lags', async t => {

@@ -4,8 +4,8 @@ import t from 'tap'
 import { resources } from '../../../lib/kubernetes/client/index.js'
 import { findCondition } from '../../../lib/kubernetes/object/index.js'
 import type { Ref } from '../../../lib/runtime/actor/index.js'
-import { ControllerTestCluster, setImage } from './cluster.js'
 import type { FakeNodeProtocol } from './fake-node.js'
+import { ControllerTestCluster, setImage } from './fixture-cluster.js'
 
 const metadata = { namespace: 'default', name: 'a' }
 

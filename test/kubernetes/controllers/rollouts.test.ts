@@ -3,7 +3,7 @@
 import t from 'tap'
 import { resources } from '../../../lib/kubernetes/client/index.js'
 import type { Event, Pod, ReplicaSet } from '../../../lib/kubernetes/kinds/index.js'
-import { ControllerTestCluster, setImage } from './cluster.js'
+import { ControllerTestCluster, setImage } from './fixture-cluster.js'
 
 t.test('the first Deployment starts its two controllers on demand and rolls out in well under a second', async t => {
   const cluster = new ControllerTestCluster({ seed: 1 })

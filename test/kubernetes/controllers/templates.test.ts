@@ -4,9 +4,9 @@
 import t from 'tap'
 import { type Resource, resources } from '../../../lib/kubernetes/client/index.js'
 import { type ApiObject, controllerOf } from '../../../lib/kubernetes/object/index.js'
-import { subdomainName } from '../../../lib/kubernetes/object/names.js'
+import { subdomainName } from '../../../lib/kubernetes/object/name-validation.js'
 import { errorResponse } from '../client/fake-api.js'
-import { ControllerTestCluster } from './cluster.js'
+import { ControllerTestCluster } from './fixture-cluster.js'
 
 const labels = { app: 'web' }
 const containers = [{ name: 'c', image: 'one' }]

@@ -1,7 +1,7 @@
 // Kills random threads of a test cluster's control plane and restarts them.
 
 import { integerBelow } from '../../../lib/runtime/std/index.js'
-import type { ControllerTestCluster } from './cluster.js'
+import type { ControllerTestCluster } from './fixture-cluster.js'
 
 /** Each round may kill one thread, runs for up to a minute of virtual time, and then restarts everything that is still down. */
 export function killRandomThreads({ world }: ControllerTestCluster, rounds: number, afterRound: () => void): void {

@@ -3,7 +3,7 @@
 import t from 'tap'
 import { type Resource, resources } from '../../../lib/kubernetes/client/index.js'
 import { errorResponse } from '../client/fake-api.js'
-import { ControllerTestCluster } from './cluster.js'
+import { ControllerTestCluster } from './fixture-cluster.js'
 
 const widgets: Resource = { group: 'example.com', version: 'v1', kind: 'Widget', plural: 'widgets', namespaced: true }
 const gadgets: Resource = { ...widgets, version: 'v1alpha1', kind: 'Gadget', plural: 'gadgets' }

@@ -3,7 +3,7 @@
 import { generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { extension, oids, signCertificate } from '../../../lib/io/crypto/node/x509/certificates.js'
 import { contextSpecific, derTrue, sequence } from '../../../lib/io/crypto/node/x509/der.js'
-import { requestedKey } from '../../../lib/kubernetes/kinds/certificates/request.js'
+import { requestedKey } from '../../../lib/kubernetes/kinds/certificates/pkcs10.js'
 import { formatTime } from '../../../lib/kubernetes/object/index.js'
 
 const emptyNames = { issuer: sequence(), subject: sequence() }

@@ -15,8 +15,8 @@ import {
 } from '../../../lib/kubernetes/gates/index.js'
 import { dropGatedFields, kindsForGates } from '../../../lib/kubernetes/kinds/index.js'
 import type { Schema } from '../../../lib/kubernetes/object/index.js'
-import { modelsOf } from './drawn.js'
 import { kindOf } from './kind-of.js'
+import { modelsOf } from './random-objects.js'
 
 const models: Record<string, Schema> = JSON.parse(readFileSync(new URL('../../../resources/schemas.json', import.meta.url), 'utf8'))
 const byDefault = switchableGateNames.filter(name => defaultGates.has(name))

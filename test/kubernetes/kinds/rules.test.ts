@@ -48,7 +48,7 @@ import {
   searchDomainErrors
 } from '../../../lib/kubernetes/object/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
-import { modelsOf } from './drawn.js'
+import { modelsOf } from './random-objects.js'
 
 const directory = 'test/kubernetes/kinds/rules'
 const isRecording = process.env.KABUKI_RECORD === '1'

@@ -11,7 +11,7 @@ import {
 } from '../../../lib/kubernetes/kubelet/admission/predicates.js'
 import { selectPodsToPreempt } from '../../../lib/kubernetes/kubelet/admission/preemption.js'
 import { nodeFactsOf } from '../../../lib/kubernetes/scheduler/index.js'
-import { Cluster } from './cluster.js'
+import { Cluster } from './single-node-cluster.js'
 
 const requesting = (requests: Record<string, string>, more: Partial<PodSpec> = {}): Partial<PodSpec> => ({
   containers: [{ name: 'app', image: 'pause', resources: { requests } }],

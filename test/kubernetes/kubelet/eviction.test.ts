@@ -7,7 +7,7 @@ import { NodePressure } from '../../../lib/kubernetes/kubelet/eviction/node-pres
 import { evictionMessage, type PodConsumption, rankForEviction } from '../../../lib/kubernetes/kubelet/eviction/ranking.js'
 import { findShortfalls, type Pressure, thresholds } from '../../../lib/kubernetes/kubelet/eviction/thresholds.js'
 import { type ShutdownGrace, shutdownGroups } from '../../../lib/kubernetes/kubelet/node/shutdown.js'
-import { Cluster, kubeletAddress } from './cluster.js'
+import { Cluster, kubeletAddress } from './single-node-cluster.js'
 
 const gibi = 2 ** 30
 const mebi = 2 ** 20

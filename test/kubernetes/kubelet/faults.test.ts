@@ -5,7 +5,7 @@ import type { SupervisorProtocol } from '../../../actors/supervisor.js'
 import type { PodFault } from '../../../lib/kubernetes/kubelet/index.js'
 import type { Ref } from '../../../lib/runtime/actor/index.js'
 import { injectChange } from '../../../lib/runtime/sim/index.js'
-import { Cluster, kubeletAddress } from './cluster.js'
+import { Cluster, kubeletAddress } from './single-node-cluster.js'
 
 const image = 'registry.k8s.io/pause:3.10'
 const main = { name: 'main', image, imagePullPolicy: 'IfNotPresent' }

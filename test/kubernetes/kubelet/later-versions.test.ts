@@ -4,7 +4,7 @@ import t from 'tap'
 import type { Node, PodSpec } from '../../../lib/kubernetes/kinds/index.js'
 import { envFileValue } from '../../../lib/kubernetes/kubelet/inputs/env-files.js'
 import { findCondition } from '../../../lib/kubernetes/object/index.js'
-import { Cluster, kubeletAddress } from './cluster.js'
+import { Cluster, kubeletAddress } from './single-node-cluster.js'
 
 const gates = { kubernetesVersion: '1.37' } as const
 const path = '/api/v1/namespaces/default/pods/p'

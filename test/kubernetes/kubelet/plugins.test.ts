@@ -12,8 +12,8 @@ import { DevicePool } from '../../../lib/kubernetes/kubelet/plugins/device-plugi
 import { type ClaimName, driverCodec, driverMethods, methodOf } from '../../../lib/kubernetes/kubelet/plugins/dra/messages.js'
 import { attachmentName } from '../../../lib/kubernetes/volumes/index.js'
 import { type Actor, type AnyActor, type Rejection, reject } from '../../../lib/runtime/actor/index.js'
-import { Cluster, kubeletAddress } from './cluster.js'
-import { simulatedPorts } from './ports.js'
+import { simulatedPorts } from './fake-ports.js'
+import { Cluster, kubeletAddress } from './single-node-cluster.js'
 
 const driver = 'fpga.example.com'
 const socket = '/root/plugins_registry/fpga.sock'

@@ -3,7 +3,7 @@
 import t from 'tap'
 import { LogBuffer, logBytesMax } from '../../../lib/containers/runtime/log-buffer.js'
 import { cgroupFiles } from '../../../lib/containers/stand-in/cgroup.js'
-import { containerSystemFiles } from '../../../lib/containers/stand-in/own-files.js'
+import { containerSystemFiles } from '../../../lib/containers/stand-in/system-files.js'
 import { resizeStrategy } from '../../../lib/kubernetes/kinds/core/pod-resize.js'
 import {
   beforeSubresourceUpdate,
@@ -16,7 +16,7 @@ import {
 import { type ContainerView, newContainerView, type PodView } from '../../../lib/kubernetes/kubelet/container-view.js'
 import { oomScore } from '../../../lib/kubernetes/kubelet/containers/oom-score.js'
 import { recoverContainerViews } from '../../../lib/kubernetes/kubelet/containers/recovery.js'
-import { resolvConf } from '../../../lib/kubernetes/kubelet/containers/resolver.js'
+import { resolvConf } from '../../../lib/kubernetes/kubelet/containers/resolv-conf.js'
 import { resourcesOf } from '../../../lib/kubernetes/kubelet/containers/resources.js'
 import {
   type BackOffConfig,
@@ -31,9 +31,15 @@ import { checkStorageLimits, limitedVolumes } from '../../../lib/kubernetes/kube
 import { PodAddressAllocator } from '../../../lib/kubernetes/kubelet/index.js'
 import { resourceValue } from '../../../lib/kubernetes/kubelet/inputs/downward-api.js'
 import { buildEnvironment, expandVariables, serviceVariables } from '../../../lib/kubernetes/kubelet/inputs/environment.js'
-import { planPod } from '../../../lib/kubernetes/kubelet/plan.js'
+import { planPod } from '../../../lib/kubernetes/kubelet/pod-plan.js'
 import { PodAllocation, type ResizeRejection } from '../../../lib/kubernetes/kubelet/pods/resize.js'
-import { dueProbes, healthOf, markProbeStarted, newProbeStates, recordProbeResult } from '../../../lib/kubernetes/kubelet/probes/probe.js'
+import {
+  dueProbes,
+  healthOf,
+  markProbeStarted,
+  newProbeStates,
+  recordProbeResult
+} from '../../../lib/kubernetes/kubelet/probes/probe-state.js'
 import { type ContainerConfig, type ContainerResize, resolvedFlow } from '../../../lib/kubernetes/kubelet/runtime.js'
 import { statusPatch } from '../../../lib/kubernetes/kubelet/status/patch.js'
 import { podStatus } from '../../../lib/kubernetes/kubelet/status/pod-status.js'

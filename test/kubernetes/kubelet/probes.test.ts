@@ -3,12 +3,12 @@
 import t from 'tap'
 import type { Container, Pod, Probe } from '../../../lib/kubernetes/kinds/index.js'
 import { newContainerView } from '../../../lib/kubernetes/kubelet/container-view.js'
-import { isReadyToTerminate } from '../../../lib/kubernetes/kubelet/plan.js'
+import { isReadyToTerminate } from '../../../lib/kubernetes/kubelet/pod-plan.js'
 import { healthOutcome } from '../../../lib/kubernetes/kubelet/probes/grpc.js'
 import { probeHeaders, resolveRedirect } from '../../../lib/kubernetes/kubelet/probes/http.js'
 import { simulatedOutcome } from '../../../lib/kubernetes/kubelet/probes/simulated.js'
-import { Cluster } from './cluster.js'
-import { simulatedPorts } from './ports.js'
+import { simulatedPorts } from './fake-ports.js'
+import { Cluster } from './single-node-cluster.js'
 
 const encoder = new TextEncoder()
 

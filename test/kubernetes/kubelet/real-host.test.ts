@@ -11,7 +11,7 @@ import { ports } from '../../../lib/cluster/ports.js'
 import type { ApiRef } from '../../../lib/kubernetes/client/index.js'
 import type { Container, Pod } from '../../../lib/kubernetes/kinds/index.js'
 import { ask, type Context, type Flow, open, type Ref } from '../../../lib/runtime/actor/index.js'
-import type { TestDriverProtocol } from './roster.js'
+import type { TestDriverProtocol } from './actor-catalog.js'
 
 const podPrefix = `127.${200 + (process.pid % 50)}.7` // The prefix depends on the PID, because other test files may run in parallel.
 const api = 'control-0/apiserver' as ApiRef
@@ -40,7 +40,7 @@ class TestNode {
     const file = join(directory, 'own.mjs')
     writeFileSync(file, moduleText)
     const modules = [{ name: 'example.com/own', url: pathToFileURL(file).href }]
-    const runtime = await ClusterRuntime.start({ rosterUrl: new URL('./roster.js', import.meta.url).href })
+    const runtime = await ClusterRuntime.start({ rosterUrl: new URL('./actor-catalog.js', import.meta.url).href })
     const inOwnThread = (address: string, actor: string, args: object, more = {}): object => ({
       address,
       actor,

@@ -4,8 +4,8 @@ import t from 'tap'
 import type { KubeletArgs } from '../../../actors/kubelet.js'
 import { nextCpuSample } from '../../../lib/containers/runtime/cpu-rate.js'
 import type { Node } from '../../../lib/kubernetes/kinds/index.js'
-import { Cluster, kubeletAddress } from './cluster.js'
 import { fakeRunc, imageNamed } from './fake-runc.js'
+import { Cluster, kubeletAddress } from './single-node-cluster.js'
 
 function startNode(args: Partial<KubeletArgs> = {}) {
   const runc = fakeRunc()

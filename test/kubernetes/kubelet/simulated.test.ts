@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import type { Lease, Node } from '../../../lib/kubernetes/kinds/index.js'
-import { Cluster, kubeletAddress } from './cluster.js'
+import { Cluster, kubeletAddress } from './single-node-cluster.js'
 
 const simulated = (more = {}) => new Cluster({ args: { runtime: 'simulated' as const, ...more } })
 const web = { containers: [{ name: 'web', image: 'nginx:1.27', imagePullPolicy: 'IfNotPresent' }] }

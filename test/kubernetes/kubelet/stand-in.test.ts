@@ -3,8 +3,8 @@
 import t from 'tap'
 import type { Container } from '../../../lib/kubernetes/kinds/index.js'
 import { type Flow, open } from '../../../lib/runtime/actor/index.js'
-import { Cluster, containersAddress, kubeletAddress } from './cluster.js'
-import { simulatedPorts } from './ports.js'
+import { simulatedPorts } from './fake-ports.js'
+import { Cluster, containersAddress, kubeletAddress } from './single-node-cluster.js'
 
 const specWith = (image: string, more: Partial<Container> = {}) => ({ containers: [{ name: 'app', image, ...more }] })
 const script = (text: string, more: Partial<Container> = {}) => specWith('busybox', { command: ['sh', '-c', text], ...more })

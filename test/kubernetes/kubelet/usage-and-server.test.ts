@@ -1,11 +1,11 @@
 // Tests container resource usage, the permissions that requests to the kubelet need, and the node's log listing.
 
 import t from 'tap'
-import { CpuMeter } from '../../../lib/containers/stand-in/work-meter.js'
+import { CpuMeter } from '../../../lib/containers/stand-in/cpu-meter.js'
 import type { Pod } from '../../../lib/kubernetes/kinds/index.js'
 import { type ObservedUsage, UsageMeter } from '../../../lib/kubernetes/kubelet/index.js'
 import { usageOf } from '../../../lib/kubernetes/kubelet/node/usage.js'
-import { subresourcesOf } from '../../../lib/kubernetes/kubelet/server/access.js'
+import { subresourcesOf } from '../../../lib/kubernetes/kubelet/server/auth.js'
 import { listDirectory, logFiles } from '../../../lib/kubernetes/kubelet/server/node-logs.js'
 
 const podWith = (annotations: Record<string, string>, requests?: Record<string, string>): Pod =>

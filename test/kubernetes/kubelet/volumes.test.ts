@@ -7,8 +7,8 @@ import type { Container, Node, Pod, PodSpec } from '../../../lib/kubernetes/kind
 import { validateSubPathExprs, verifyRunAsNonRoot } from '../../../lib/kubernetes/kubelet/containers/config.js'
 import { hostnameOf, hostsFile } from '../../../lib/kubernetes/kubelet/containers/hosts-file.js'
 import { truncateTerminationMessage } from '../../../lib/kubernetes/kubelet/status/pod-status.js'
-import { buildPodVolumes } from '../../../lib/kubernetes/kubelet/volumes/volumes.js'
-import { Cluster } from './cluster.js'
+import { buildPodVolumes } from '../../../lib/kubernetes/kubelet/volumes/volume-files.js'
+import { Cluster } from './single-node-cluster.js'
 
 const encoder = new TextEncoder()
 

@@ -2,7 +2,7 @@
 
 import * as http from 'node:http'
 import t from 'tap'
-import { claimAddresses } from '../../../lib/cluster/addresses.js'
+import { claimAddresses } from '../../../lib/cluster/loopback-ranges.js'
 import { routeOptionsOf, unsupportedAnnotations } from '../../../lib/kubernetes/controllers/ingress/ingress-annotations.js'
 import { buildRoutes } from '../../../lib/kubernetes/controllers/ingress/routes.js'
 import { verifyPassword } from '../../../lib/kubernetes/network/ingress-router/node/htpasswd.js'

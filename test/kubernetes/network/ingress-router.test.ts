@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import * as http from 'node:http'
 import * as net from 'node:net'
 import t from 'tap'
-import { claimAddresses } from '../../../lib/cluster/addresses.js'
+import { claimAddresses } from '../../../lib/cluster/loopback-ranges.js'
 import { PortHarness } from '../../io/port-harness.js'
 
 const claimed = await claimAddresses({ dataDir: t.testdir(), startAt: (process.pid % 83) / 83 })

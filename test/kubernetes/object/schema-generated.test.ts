@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { metaModels, publishedKinds } from '../../../build/schemas/served.js'
+import { metaModels, publishedKinds } from '../../../build/schemas/served-kinds.js'
 import type { Schema } from '../../../lib/kubernetes/object/schema.js'
 import { createValidators } from '../../../lib/kubernetes/object/validate-schema.js'
 

@@ -4,8 +4,8 @@ import t from 'tap'
 import { createValidators, semanticEqual, templatesEqual, withSpellingOf, withZeros } from '../../../lib/kubernetes/object/index.js'
 import { fieldsOf, valueAt, withValue } from '../../compare/fields/field.js'
 import { sampleOf, valueByName } from '../../compare/fields/samples.js'
-import { models } from '../kinds/drawn.js'
 import { kindOf } from '../kinds/kind-of.js'
+import { models } from '../kinds/random-objects.js'
 
 const schemas = { get: (name: string) => models[name] }
 const ref = 'io.k8s.api.core.v1.PodTemplateSpec'

@@ -1,6 +1,6 @@
 // Planted bugs in the actor runtime.
 
-import type { Mutation } from '../animal.js'
+import type { Mutation } from '../mutation.js'
 
 export const actorMutations: readonly Mutation[] = [
   {

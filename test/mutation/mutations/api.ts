@@ -1,12 +1,12 @@
 // Planted bugs in the API server: its watch cache, lists, watches and preconditions.
 
-import type { Mutation } from '../animal.js'
+import type { Mutation } from '../mutation.js'
 
 export const apiMutations: readonly Mutation[] = [
   {
     name: 'the watch cache advances to the store’s revision before it receives the events',
     modelledOn: 'etcd [#15220](https://github.com/etcd-io/etcd/issues/15220), which breaks consistent reads from the watch cache',
-    file: 'lib/kubernetes/apiserver/storage/watch-cache/feed.ts',
+    file: 'lib/kubernetes/apiserver/storage/watch-cache/reflector.ts',
     replace: [
       [
         '        this.awaitRevision(outcome.value.revision, later)',
@@ -25,7 +25,7 @@ export const apiMutations: readonly Mutation[] = [
   {
     name: 'the cache resumes its watch one revision late',
     modelledOn: 'Kubernetes [#123072](https://github.com/kubernetes/kubernetes/issues/123072), the watch cache lost events',
-    file: 'lib/kubernetes/apiserver/storage/watch-cache/feed.ts',
+    file: 'lib/kubernetes/apiserver/storage/watch-cache/reflector.ts',
     replace: [['const startRevision = this.#cache.revision + 1', 'const startRevision = this.#cache.revision + 2']],
     habitat: 'cluster',
     caught: { seeds: 3, of: 6 },
@@ -54,7 +54,7 @@ export const apiMutations: readonly Mutation[] = [
     name: 'a watch starts at the latest revision instead of the requested one',
     modelledOn:
       'Kubernetes [#49956](https://github.com/kubernetes/kubernetes/issues/49956), events between a list and its watch were missed',
-    file: 'lib/kubernetes/apiserver/verbs/watching.ts',
+    file: 'lib/kubernetes/apiserver/verbs/watch.ts',
     replace: [
       [
         '? registry.cache.revision : parseRevision(options.version)',
@@ -115,7 +115,7 @@ export const apiMutations: readonly Mutation[] = [
   {
     name: 'a consistent read is served from the cache without checking the store’s revision',
     modelledOn: 'Kubernetes [#97294](https://github.com/kubernetes/kubernetes/issues/97294), a watch cache out of date for long',
-    file: 'lib/kubernetes/apiserver/storage/watch-cache/feed.ts',
+    file: 'lib/kubernetes/apiserver/storage/watch-cache/reflector.ts',
     replace: [
       [
         '    this.#fresh.push(later)\n  }',
@@ -134,7 +134,7 @@ export const apiMutations: readonly Mutation[] = [
     name: 'the watch cache serves stale reads after it reconnects',
     modelledOn:
       'Kubernetes [#60478](https://github.com/kubernetes/kubernetes/pull/60478), a watch cache that is behind after its member of etcd failed',
-    file: 'lib/kubernetes/apiserver/storage/watch-cache/feed.ts',
+    file: 'lib/kubernetes/apiserver/storage/watch-cache/reflector.ts',
     replace: [
       [
         '      const source = opened.value\n',
@@ -152,7 +152,7 @@ export const apiMutations: readonly Mutation[] = [
   {
     name: 'a bookmark is ahead of the events',
     modelledOn: 'etcd [#15220](https://github.com/etcd-io/etcd/issues/15220), as bookmarks of the API',
-    file: 'lib/kubernetes/apiserver/verbs/watching.ts',
+    file: 'lib/kubernetes/apiserver/verbs/watch.ts',
     replace: [
       ['    resourceVersion: String(revision),\n    creationTimestamp', '    resourceVersion: String(revision + 1),\n    creationTimestamp']
     ],
@@ -169,7 +169,7 @@ export const apiMutations: readonly Mutation[] = [
     name: 'a later page of a list uses a newer revision than the first page',
     modelledOn:
       'Kubernetes [KEP-365](https://github.com/kubernetes/enhancements/tree/master/keps/sig-api-machinery/365-paginated-lists): all pages of a list are of one revision',
-    file: 'lib/kubernetes/apiserver/verbs/page.ts',
+    file: 'lib/kubernetes/apiserver/verbs/list-pagination.ts',
     // The code checks that the cache is still at that revision both before and after it queries the store, so we remove both checks.
     replace: [
       ['if (revision <= cache.revision && revision >= cacher.lastRevision) {', 'if (revision <= cache.revision) {'],

@@ -1,6 +1,6 @@
 // Planted bugs in the store's access control: where permissions are checked, and how they are cached.
 
-import type { Mutation } from '../animal.js'
+import type { Mutation } from '../mutation.js'
 
 const writesAuthorized = 'a write is done only if its caller may write there when it takes effect'
 const readsAuthorized = 'a linearizable read tells only what its caller may read when it takes effect'
@@ -83,8 +83,8 @@ export const authMutations: readonly Mutation[] = [
     file: 'lib/store/member/kv/key-value-service.ts',
     replace: [
       [
-        'reads.confirmKeyRead(ctx, reply => ctx.answer(reply, this.#readLocally(ctx, query)))',
-        'this.#deps.access.checkRead(ctx, query) ?? reads.confirmKeyRead(ctx, reply => ctx.answer(reply, readRange(this.#deps.stateMachine.mvcc, query)))'
+        'reads.confirmKeyRead(ctx, reply => ctx.reply(reply, this.#readLocally(ctx, query)))',
+        'this.#deps.access.checkRead(ctx, query) ?? reads.confirmKeyRead(ctx, reply => ctx.reply(reply, readRange(this.#deps.stateMachine.mvcc, query)))'
       ]
     ],
     habitat: 'rights',

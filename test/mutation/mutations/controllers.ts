@@ -1,6 +1,6 @@
 // Planted bugs in API clients: informers, controllers and the scheduler.
 
-import type { Mutation } from '../animal.js'
+import type { Mutation } from '../mutation.js'
 
 export const controllerMutations: readonly Mutation[] = [
   {
@@ -52,7 +52,7 @@ export const controllerMutations: readonly Mutation[] = [
   {
     name: 'a controller does not wait for its own writes to reach its cache',
     modelledOn: 'KubeRay [#715](https://github.com/ray-project/kuberay/issues/715), more pods than asked for, from a cache that was behind',
-    file: 'lib/kubernetes/client/own-writes.ts',
+    file: 'lib/kubernetes/client/write-tracker.ts',
     replace: [['first.number <= mark', 'first.number < 0']],
     habitat: 'rollouts',
     caught: { seeds: 5, of: 18 },

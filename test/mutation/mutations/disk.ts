@@ -1,6 +1,6 @@
 // Planted bugs in disk durability and space accounting.
 
-import type { Mutation } from '../animal.js'
+import type { Mutation } from '../mutation.js'
 
 const crashConsistencyPaper =
   '[Pillai et al., OSDI 2014](https://www.usenix.org/conference/osdi14/technical-sessions/presentation/pillai): a file is named before its bytes are durable'

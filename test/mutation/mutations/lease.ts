@@ -1,6 +1,6 @@
 // Planted bugs in leases: which member expires them, and what is deleted with them.
 
-import type { Mutation } from '../animal.js'
+import type { Mutation } from '../mutation.js'
 
 const skipLeadershipCheck = '((serve, reply = ctx.defer()) => (serve(reply), reply))('
 
@@ -23,10 +23,7 @@ export const leaseMutations: readonly Mutation[] = [
     modelledOn: 'etcd [#17642](https://github.com/etcd-io/etcd/pull/17642), the remaining TTL was wrong during a leader change',
     file: 'lib/store/member/leases/lease-service.ts',
     replace: [
-      [
-        'reads.confirm(ctx, reply => ctx.answer(reply, this.#readLease(',
-        `${skipLeadershipCheck}reply => ctx.answer(reply, this.#readLease(`
-      ]
+      ['reads.confirm(ctx, reply => ctx.reply(reply, this.#readLease(', `${skipLeadershipCheck}reply => ctx.reply(reply, this.#readLease(`]
     ],
     habitat: 'deposedLeases',
     caught: { seeds: 7, of: 20 },
@@ -56,7 +53,7 @@ export const leaseMutations: readonly Mutation[] = [
     replace: [
       [
         "proposals.enqueue({ type: 'leaseRevoke', id }, reply, toExpiredResponse)",
-        'ctx.answer(reply, { ttlSeconds: 0, revision: mvcc.revision })'
+        'ctx.reply(reply, { ttlSeconds: 0, revision: mvcc.revision })'
       ]
     ],
     habitat: 'leases',

@@ -1,6 +1,6 @@
 // Planted bugs in the on-disk log: what is accepted after a crash, and what is released.
 
-import type { Mutation } from '../animal.js'
+import type { Mutation } from '../mutation.js'
 
 const skipDurablePositionCheck = ['if (durable !== undefined && isBefore(reached, durable))', 'if (durable === null)'] as const
 

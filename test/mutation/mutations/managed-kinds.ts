@@ -1,6 +1,6 @@
 // Planted bugs in the handling of disruption budgets, Jobs, volumes, StatefulSets and addresses.
 
-import type { Mutation } from '../animal.js'
+import type { Mutation } from '../mutation.js'
 
 export const managedKindMutations: readonly Mutation[] = [
   {
@@ -29,7 +29,7 @@ export const managedKindMutations: readonly Mutation[] = [
     name: 'a Job counts a succeeded pod twice',
     modelledOn:
       'Kubernetes [KEP-2307](https://github.com/kubernetes/enhancements/tree/master/keps/sig-apps/2307-job-tracking-without-lingering-pods): a pod is noted by its uid, and counted once',
-    file: 'lib/kubernetes/controllers/job/job-count.ts',
+    file: 'lib/kubernetes/controllers/job/job-tracking.ts',
     replace: [['succeeded.push(uidOf(pod))', "succeeded.push(uidOf(pod), 'again')"]],
     habitat: 'works',
     caught: { seeds: 2, of: 3 },

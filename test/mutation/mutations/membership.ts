@@ -1,6 +1,6 @@
 // Planted bugs in membership changes: which members count towards a quorum, and who decides that.
 
-import type { Mutation } from '../animal.js'
+import type { Mutation } from '../mutation.js'
 
 export const membershipMutations: readonly Mutation[] = [
   {
@@ -18,7 +18,7 @@ export const membershipMutations: readonly Mutation[] = [
     name: 'two membership changes are pending at once',
     modelledOn:
       '[raft-dev](https://groups.google.com/g/raft-dev/c/t4xj6dJTP6E), the bug in single-server membership changes: a leader that changes members before the change before is committed',
-    file: 'lib/store/raft/changing.ts',
+    file: 'lib/store/raft/membership-change.ts',
     replace: [["  if (isPending(core) || core.membership.outgoing !== undefined) return 'a change is pending'\n", '']],
     habitat: 'migrations',
     caught: { seeds: 292, of: 300 },
@@ -76,7 +76,7 @@ export const membershipMutations: readonly Mutation[] = [
     name: 'the leader leaves a joint configuration before it is committed',
     modelledOn:
       '[Raft](https://raft.github.io/raft.pdf) §6: once the joint configuration has been committed it is safe for the leader to create an entry that describes the new one',
-    file: 'lib/store/raft/changing.ts',
+    file: 'lib/store/raft/membership-change.ts',
     replace: [
       [
         "  core.changeIndex = core.appendOwn('config', encodeChange(change, context))\n",

@@ -1,6 +1,6 @@
 // Planted bugs in the state machine: revisions, transactions and compaction.
 
-import type { Mutation } from '../animal.js'
+import type { Mutation } from '../mutation.js'
 
 export const mvccMutations: readonly Mutation[] = [
   {

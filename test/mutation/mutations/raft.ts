@@ -1,6 +1,6 @@
 // Planted bugs in Raft: elections, replication, commitment and reads.
 
-import type { Mutation } from '../animal.js'
+import type { Mutation } from '../mutation.js'
 
 export const raftMutations: readonly Mutation[] = [
   {

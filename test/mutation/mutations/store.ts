@@ -1,6 +1,6 @@
 // Planted bugs in a store member: what it saves, sends and returns, and when.
 
-import type { Mutation } from '../animal.js'
+import type { Mutation } from '../mutation.js'
 
 export const storeMutations: readonly Mutation[] = [
   {

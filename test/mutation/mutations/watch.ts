@@ -1,6 +1,6 @@
 // Planted bugs in watches.
 
-import type { Mutation } from '../animal.js'
+import type { Mutation } from '../mutation.js'
 
 export const watchMutations: readonly Mutation[] = [
   {

@@ -2,7 +2,7 @@
 
 import type { Test } from 'tap'
 import type { ClockCondition, LinkCondition, Outcome } from '../../../lib/runtime/actor/index.js'
-import type { PuppetAction, PuppetArgs, PuppetProtocol } from './cast.js'
+import type { PuppetAction, PuppetArgs, PuppetProtocol } from './test-actors.js'
 
 export interface LogLine {
   readonly address: string

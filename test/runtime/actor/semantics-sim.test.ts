@@ -1,9 +1,9 @@
 import { Packr, Unpackr } from 'msgpackr'
 import { machineOf, type Outcome } from '../../../lib/runtime/actor/index.js'
 import { injectChange, setLinkConditions, World } from '../../../lib/runtime/sim/index.js'
-import { jarPort, type PuppetAction, type PuppetArgs, type PuppetProtocol, type PuppetRef, testActors } from './cast.js'
 import type { FaultTarget, Harness, LogLine } from './harness.js'
 import { runSemanticsSuite } from './semantics.js'
+import { jarPort, type PuppetAction, type PuppetArgs, type PuppetProtocol, type PuppetRef, testActors } from './test-actors.js'
 
 const limitMs = 60_000
 const packr = new Packr({ sequential: true })

@@ -1,12 +1,12 @@
 // Tests the guarantees in docs/internals/actor-model.md with one suite that runs on every host.
 
 import t from 'tap'
-import { exitCases } from './death.js'
-import { faultCases } from './faults.js'
+import { exitCases } from './exit-cases.js'
+import { faultCases } from './fault-cases.js'
 import type { Harness, SemanticsCase } from './harness.js'
-import { messageCases } from './messages.js'
-import { streamCases } from './streams.js'
-import { timerAndSaveCases } from './time.js'
+import { messageCases } from './message-cases.js'
+import { streamCases } from './stream-cases.js'
+import { timerAndSaveCases } from './timer-and-save-cases.js'
 
 const subjects: Readonly<Record<string, readonly SemanticsCase[]>> = {
   messages: messageCases,

@@ -35,7 +35,7 @@ const worker = {
       return state.waiting
     },
     release(ctx, { waiting }) {
-      ctx.answer(waiting, 'released')
+      ctx.reply(waiting, 'released')
     }
   },
   timers: {

@@ -2,7 +2,7 @@ import t from 'tap'
 import { storePorts } from '../../../lib/io/simulated/index.js'
 import { ask, type Flow, type Ref, sleep } from '../../../lib/runtime/actor/index.js'
 import { failureDetectionUs, healWorld, injectChange, Nemesis, SimVolume, World } from '../../../lib/runtime/sim/index.js'
-import { type PuppetRef, testActors } from '../actor/cast.js'
+import { type PuppetRef, testActors } from '../actor/test-actors.js'
 import { type LedgerProtocol, ledger } from './ledger.js'
 
 const seeds = Array.from({ length: 20 }, (_, seed) => seed)

@@ -28,5 +28,5 @@ t.test('commands print only through the output module', async t => {
       .split('\n')
       .some(line => /std(out|err)\.write\(|console\./.test(line) && !allowedWrite.test(line))
   )
-  t.strictSame(directWriters.sort(), ['cluster-process.ts', 'commands/image/in-namespace.ts', 'outer-process.ts', 'output.ts'])
+  t.strictSame(directWriters.sort(), ['cluster-process.ts', 'commands/image/user-namespace.ts', 'outer-process.ts', 'output.ts'])
 })

@@ -16,7 +16,7 @@ export interface Bundle {
 }
 
 /** The output folder is removed when the process exits. */
-export async function bundle(catalog = '../actor/host-roster.js'): Promise<Bundle> {
+export async function bundle(catalog = '../actor/host-actor-catalog.js'): Promise<Bundle> {
   const outdir = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bundle-'))
   process.once('exit', () => fs.rmSync(outdir, { recursive: true, force: true }))
   await build({

@@ -3,10 +3,10 @@
 import { ClusterRuntime } from '../../../lib/cluster/index.js'
 import type { Outcome, Ref } from '../../../lib/runtime/actor/index.js'
 import { networkFaultsOf, type RuntimeOptions } from '../../../lib/runtime/threads/index.js'
-import type { PuppetArgs, PuppetProtocol } from '../actor/cast.js'
 import type { FaultTarget, Harness, LogLine } from '../actor/harness.js'
+import type { PuppetArgs, PuppetProtocol } from '../actor/test-actors.js'
 import { type Bundle, bundle } from './bundle.js'
-import { LogReader } from './lines.js'
+import { LogReader } from './log-reader.js'
 
 const limitMs = 60_000
 let bundled: Promise<Bundle> | undefined

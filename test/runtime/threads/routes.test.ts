@@ -3,7 +3,7 @@
 import { setImmediate } from 'node:timers/promises'
 import t from 'tap'
 import type { Envelope } from '../../../lib/runtime/actor/index.js'
-import type { ThreadDirectory } from '../../../lib/runtime/threads/directory.js'
+import type { ThreadDirectory } from '../../../lib/runtime/threads/control-protocol.js'
 import type { Link } from '../../../lib/runtime/threads/links/link.js'
 import { type NetworkEvents, ThreadNetwork } from '../../../lib/runtime/threads/links/network.js'
 

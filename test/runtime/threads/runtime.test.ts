@@ -2,18 +2,18 @@ import t from 'tap'
 import type { SupervisorProtocol } from '../../../actors/supervisor.js'
 import type { Ref } from '../../../lib/runtime/actor/index.js'
 import { type NetworkFaults, noFaults, type RuntimeOptions } from '../../../lib/runtime/threads/index.js'
-import { hoursAhead } from '../actor/faults.js'
+import { hoursAhead } from '../actor/fault-cases.js'
 import { linesOf, loggedTexts, play, playAndFlush } from '../actor/harness.js'
+import type { MisbehavingProtocol } from './actor-catalog.js'
 import { bundle } from './bundle.js'
 import { HostHarness } from './host-harness.js'
-import type { MisbehavingProtocol } from './roster.js'
 
 const a = 'm1/a'
 const b = 'm2/b'
 const misbehaving = b as Ref<MisbehavingProtocol>
 const timeoutMs = 60_000
 const hungAfterMs = 1_500 // This is long enough for a slow machine, where threads have to wait for a CPU.
-const bundled = bundle('./roster.js')
+const bundled = bundle('./actor-catalog.js')
 
 type Body = (t: import('tap').Test, h: HostHarness) => Promise<void>
 

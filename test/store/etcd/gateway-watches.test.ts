@@ -3,7 +3,7 @@
 import t from 'tap'
 import { grpcCodes } from '../../../lib/io/grpc/index.js'
 import { reject } from '../../../lib/runtime/actor/index.js'
-import { GatewayFixture, kv, member, storeStatus } from './scene.js'
+import { GatewayFixture, kv, member, storeStatus } from './gateway-fixture.js'
 
 const put = (key: string, modRevision: number) => ({ type: 'put', kv: kv(key, modRevision) })
 

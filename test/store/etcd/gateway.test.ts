@@ -4,7 +4,7 @@ import t from 'tap'
 import { grpcCodes } from '../../../lib/io/grpc/index.js'
 import { failIndefinitely, type Rejection, reject } from '../../../lib/runtime/actor/index.js'
 import { clusterIdOf, memberIdOf } from '../../../lib/store/etcd/index.js'
-import { GatewayFixture, kv, member, storeStatus } from './scene.js'
+import { GatewayFixture, kv, member, storeStatus } from './gateway-fixture.js'
 
 t.test("the gateway listens on its machine's port, and every response has a complete header", async t => {
   const fixture = await new GatewayFixture({ range: () => ({ kvs: [kv('a', 7)], count: 1, more: false, revision: 9 }) }).ready()

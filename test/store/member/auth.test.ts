@@ -10,7 +10,7 @@ import type { AuthChange } from '../../../lib/store/auth/index.js'
 import { Tokens, tokenOf } from '../../../lib/store/member/auth/tokens.js'
 import type { StoreMemberProtocol } from '../../../lib/store/member/index.js'
 import type { StoreAuthRequest, StoreCaller } from '../../../lib/store/storage/index.js'
-import { FakeDisk, type MemberHarness, peers, self, startSingleMember } from './bench.js'
+import { FakeDisk, type MemberHarness, peers, self, startSingleMember } from './member-harness.js'
 
 const encoder = new TextEncoder()
 const anonymous: StoreCaller = {}

@@ -3,7 +3,7 @@
 import t from 'tap'
 import type { StoreStatus } from '../../../lib/store/member/index.js'
 import { Compactor } from '../../../lib/store/member/kv/compactor.js'
-import { MemberHarness, self } from './bench.js'
+import { MemberHarness, self } from './member-harness.js'
 
 const hourMs = 3_600_000
 const value = 'x'.repeat(500_000)

@@ -7,7 +7,7 @@ import { machineOf, type Ref } from '../../../lib/runtime/actor/index.js'
 import { injectChange, World } from '../../../lib/runtime/sim/index.js'
 import type { StoreMemberProtocol } from '../../../lib/store/member/index.js'
 import type { Message } from '../../../lib/store/raft/index.js'
-import { acknowledgeLastAppend, FakeDisk, MemberHarness, peers, self, startLeader, startSingleMember } from './bench.js'
+import { acknowledgeLastAppend, FakeDisk, MemberHarness, peers, self, startLeader, startSingleMember } from './member-harness.js'
 
 /** A disk reserve that is small enough for a test to use up. */
 const smallReserve = { roomBytes: 16 << 10 }

@@ -4,8 +4,8 @@ import t from 'tap'
 import { machineOf } from '../../../lib/runtime/actor/index.js'
 import { planReplacement } from '../../../lib/store/member/index.js'
 import { initialMembership, type Membership } from '../../../lib/store/raft/index.js'
-import { acknowledgeUpTo, FakeDisk, MemberHarness, peers, self, startLeader, startSingleMember } from './bench.js'
-import { commitAll, fourthMember, lastLogIndexOf, startHealthyLeader } from './changing.js'
+import { commitAll, fourthMember, lastLogIndexOf, startHealthyLeader } from './healthy-leader.js'
+import { acknowledgeUpTo, FakeDisk, MemberHarness, peers, self, startLeader, startSingleMember } from './member-harness.js'
 
 const addresses = (response: { members: { address: string; isLearner: boolean }[] }): string[] =>
   response.members.map(({ address, isLearner }) => (isLearner ? `${address} (learner)` : address))

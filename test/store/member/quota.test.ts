@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { packValue } from '../../../lib/runtime/std/index.js'
-import { type MemberHarness, self, startSingleMember } from './bench.js'
+import { type MemberHarness, self, startSingleMember } from './member-harness.js'
 
 function sendAndSettle(harness: MemberHarness, type: string, body?: unknown): any {
   const id = harness.deliver(type, body)

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { isSnapshotDue, Snapshotter, snapshotLimitsDefault } from '../../../lib/store/member/snapshots/snapshotter.js'
 import { Mvcc } from '../../../lib/store/mvcc/index.js'
-import { acknowledgeLastAppend, FakeDisk, MemberHarness, peers, self, startLeader, startSingleMember } from './bench.js'
+import { acknowledgeLastAppend, FakeDisk, MemberHarness, peers, self, startLeader, startSingleMember } from './member-harness.js'
 
 const range = { key: 'a', end: 'z' }
 

@@ -22,7 +22,7 @@ import {
   textOfKey
 } from '../../../lib/store/mvcc/index.js'
 import type { StoreCompare, StoreOp, StoreTxn } from '../../../lib/store/storage/index.js'
-import { CommandGenerator, ReferenceModel } from './model.js'
+import { CommandGenerator, ReferenceModel } from './reference-model.js'
 
 const value = (...bytes: number[]): Uint8Array => Uint8Array.from(bytes)
 const put = (key: string, ...bytes: number[]): Command => ({ type: 'put', key, value: value(...bytes) })

@@ -14,7 +14,7 @@ import {
   watchLimits
 } from '../../../lib/store/mvcc/index.js'
 import { RangeIndex } from '../../../lib/store/mvcc/range-index.js'
-import { CommandGenerator, ReferenceModel } from './model.js'
+import { CommandGenerator, ReferenceModel } from './reference-model.js'
 
 const value = (...bytes: number[]): Uint8Array => Uint8Array.from(bytes)
 const put = (key: string, ...bytes: number[]): Command => ({ type: 'put', key, value: value(...bytes) })

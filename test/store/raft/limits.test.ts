@@ -3,7 +3,7 @@
 import t from 'tap'
 import { assert } from '../../../lib/runtime/std/index.js'
 import { type Append, defaultLimits } from '../../../lib/store/raft/index.js'
-import { clusterWithLeader, elect, ofType, proposeMany } from './led.js'
+import { clusterWithLeader, elect, ofType, proposeMany } from './cluster-setup.js'
 
 /** Returns a cluster in which the leader `a` has a snapshot in flight to `c`, which is too far behind to catch up from the log. */
 function sendingSnapshot(snapshotTicksMax: number) {

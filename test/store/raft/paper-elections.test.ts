@@ -3,7 +3,7 @@
 
 import t from 'tap'
 import { initialMembership, type Message, majority, Raft } from '../../../lib/store/raft/index.js'
-import { append, appendAck, entry, heartbeat, type MessageOfType, SingleMember, vote, voters } from './one.js'
+import { append, appendAck, entry, heartbeat, type MessageOfType, SingleMember, vote, voters } from './single-member.js'
 
 // Section 5.1: Raft basics.
 

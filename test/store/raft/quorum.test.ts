@@ -17,7 +17,7 @@ import {
   validateMembershipChange,
   voteResult
 } from '../../../lib/store/raft/index.js'
-import { isQuorum, quorumsIntersect } from './cluster.js'
+import { isQuorum, quorumsIntersect } from './test-cluster.js'
 
 const sizes = [1, 2, 3, 4, 5, 6, 7]
 
@@ -64,7 +64,7 @@ t.test('an election is decided exactly when no further vote can change it', asyn
 })
 
 // For joint configurations, the definition is given by `isQuorum` and `quorumsIntersect` in
-// `test/store/raft/cluster.ts`, which try all subsets of members.
+// `test/store/raft/test-cluster.ts`, which try all subsets of members.
 
 const randomVoters = (random: Random, max = 5): string[] =>
   ['a', 'b', 'c', 'd', 'e', 'f', 'g'].filter(() => random() < 0.6).slice(0, 1 + integerBelow(random, max))

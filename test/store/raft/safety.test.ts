@@ -4,7 +4,7 @@
 
 import t from 'tap'
 import { isLong } from '../../long.js'
-import { checkConvergence, fuzzRaft, membershipFuzzOptions } from './storm.js'
+import { checkConvergence, fuzzRaft, membershipFuzzOptions } from './fuzzer.js'
 
 const seeds = Number(process.env.RAFT_SEEDS ?? (isLong ? 1000 : 150))
 

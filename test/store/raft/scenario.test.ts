@@ -3,8 +3,8 @@
 
 import t from 'tap'
 import { defaultLimits, encodeChange, initialMembership, Raft } from '../../../lib/store/raft/index.js'
-import type { RaftTestCluster } from './cluster.js'
-import { clusterWithLeader, createCluster, elect, electByVotesOnly, ofType, proposeMany } from './led.js'
+import { clusterWithLeader, createCluster, elect, electByVotesOnly, ofType, proposeMany } from './cluster-setup.js'
+import type { RaftTestCluster } from './test-cluster.js'
 
 const text = (bytes: Uint8Array | undefined): string => new TextDecoder().decode(bytes)
 const termOf = (cluster: RaftTestCluster, id: string): number => cluster.raft(id).term

@@ -3,7 +3,7 @@
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import t from 'tap'
-import { runScript } from './script.js'
+import { runScript } from './script-runner.js'
 
 const directory = 'test/store/raft/scenarios'
 const isRecording = process.env.KABUKI_RECORD === '1'

@@ -2,11 +2,11 @@
 // `StoreProtocol`, whether our store or a real etcd.
 
 import t from 'tap'
-import { featureCases } from './features.js'
+import { packedCases } from './compression-cases.js'
+import { featureCases } from './feature-cases.js'
 import { createScope, type StorageHarness } from './harness.js'
-import { packedCases } from './packed.js'
-import { requestCases } from './requests.js'
-import { watchCases } from './watches.js'
+import { requestCases } from './request-cases.js'
+import { watchCases } from './watch-cases.js'
 
 const timeoutMs = 600_000
 

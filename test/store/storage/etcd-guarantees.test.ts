@@ -8,8 +8,8 @@ import { ensurePki } from '../../../lib/cluster/pki/pki.js'
 import { skipUnlessLong } from '../../long.js'
 import { findProgram } from './etcd-programs.js'
 import { eventLinesOf, mustSucceed, put, write } from './harness.js'
-import { startStorageOnThreads } from './host-storage.js'
 import { findEtcd, RealEtcd } from './real-etcd.js'
+import { startStorageOnThreads } from './threads-harness.js'
 
 type Test = import('tap').Test
 type Storage = Awaited<ReturnType<typeof startStorageOnThreads>>

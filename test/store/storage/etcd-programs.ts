@@ -2,7 +2,7 @@
 
 import { spawnSync } from 'node:child_process'
 import * as path from 'node:path'
-import { unpackDebianPackage } from '../../../build/debian.js'
+import { unpackDebianPackage } from '../../../build/debian-packages.js'
 
 type Found = { readonly path: string } | { readonly missing: string }
 

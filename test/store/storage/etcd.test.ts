@@ -5,8 +5,8 @@ import t from 'tap'
 import { storageConformance } from './conformance.js'
 import { fakeEtcd } from './fake-etcd.js'
 import { eventLinesOf, mustSucceed, put, type StorageHarness, write } from './harness.js'
-import { startStorageOnThreads } from './host-storage.js'
 import { findEtcd, RealEtcd } from './real-etcd.js'
+import { startStorageOnThreads } from './threads-harness.js'
 
 const found = findEtcd()
 const timeoutMs = 600_000

@@ -6,7 +6,7 @@
 import type { Test } from 'tap'
 import type { Failure, Outcome } from '../../../lib/runtime/actor/index.js'
 import type { StoreCompare, StoreOp, StoreWatch, StoreWatchBatch } from '../../../lib/store/storage/index.js'
-import type { WatchRecord } from './probe.js'
+import type { WatchRecord } from './client-actor.js'
 
 export interface StorageHarness {
   ask(type: string, body?: unknown, timeoutMs?: number): Promise<Outcome<any>>

@@ -1,12 +1,12 @@
 // Runs the conformance suite against our own store in three ways: on threads through the leader, in the simulator
 // through a follower, and through its etcd gateways with the `etcd-storage` actor.
 
+import { load } from '../../../actors/catalog.js'
 import type { EtcdArgs } from '../../../actors/etcd.js'
-import { load } from '../../../actors/roster.js'
 import { canListen } from '../../../lib/cluster/free-port.js'
 import { storageConformance } from './conformance.js'
-import { startStorageOnThreads } from './host-storage.js'
-import { startSimulatedStorage } from './sim-storage.js'
+import { startSimulatedStorage } from './simulator-harness.js'
+import { startStorageOnThreads } from './threads-harness.js'
 
 const members = ['control-0/store', 'control-1/store', 'control-2/store']
 const store = await load('store')

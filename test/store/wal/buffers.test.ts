@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { type WalEntry, type WalRecovered, WalWriter } from '../../../lib/store/wal/index.js'
-import { identity, recover } from './logs.js'
+import { identity, recover } from './random-logs.js'
 
 t.test('small entries share one buffer, and a large entry has its own', async t => {
   const entries = [100, 200, 100_000, 300].map(

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { emptyTail, removableSegments, type WalEntry, WalWriter } from '../../../lib/store/wal/index.js'
-import { BatchGenerator, FakeDisk, identity, matchesState, recover, writeRandomLog } from './logs.js'
+import { BatchGenerator, FakeDisk, identity, matchesState, recover, writeRandomLog } from './random-logs.js'
 
 t.test('recovery returns what was saved, and a new writer continues at the end of the log', async t => {
   for (let seed = 0; seed < 60; seed++) {

@@ -16,8 +16,8 @@ import { type VolumeFolders, volumePaths } from '../../directories/index.js'
 import { confinementMarkerPath } from '../confined-links.js'
 import { type DirectoryNode, type FileTree, type Inode, walkTree } from '../file-tree.js'
 import { type HostTree, syncPath } from '../host-tree.js'
-import { readLegacyVolumeFile } from './first-format.js'
 import { DamagedFileError, VolumeIndex } from './index-file.js'
+import { readLegacyVolumeFile } from './legacy-format.js'
 import { VolumeTree } from './tree.js'
 
 export interface DiskVolume {

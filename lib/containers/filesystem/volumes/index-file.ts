@@ -10,7 +10,7 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { crc32c } from '../../../runtime/std/index.js'
-import { withOpenFile } from '../host-nodes.js'
+import { withOpenFile } from '../host-inodes.js'
 import { syncPath, type TreeChange } from '../host-tree.js'
 
 /** Thrown when a volume's file is corrupt. The message describes the damage. */

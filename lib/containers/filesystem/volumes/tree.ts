@@ -18,7 +18,7 @@ import {
   newInode,
   type SharedInode,
   withOpenFile
-} from '../host-nodes.js'
+} from '../host-inodes.js'
 import { HostTree, type TreeChange } from '../host-tree.js'
 import type { VolumeIndex } from './index-file.js'
 

@@ -8,7 +8,7 @@
 // - `holds/OWNER.ID` marks an image as in use.
 // - `pins/` is described in `pins.ts`.
 // - `work/OWNER/` has unfinished work.
-// - `turns/KEY/` is a lock (see `turns.ts`).
+// - `turns/KEY/` is a lock (see `locks.ts`).
 //
 // Every entry is added and removed by a single rename, so a killed pull leaves files only in `work/`. An image stays
 // while it has a name or a hold. Nothing is synced, which is also containerd's default.
@@ -19,9 +19,9 @@ import * as path from 'node:path'
 import type { ImageConfig } from '../../registry/index.js'
 import { digestOf } from '../../registry/node/index.js'
 import { type ImageLimits, imagesToEvict, type StoredImage } from '../index.js'
-import { ageMs, isAbandoned, listFolder, newOwnedName } from './owner.js'
+import { ageMs, isAbandoned, listFolder, newOwnedName } from './file-owner.js'
+import { bestEffort, checkLockOwner, withLock } from './locks.js'
 import { ImagePins } from './pins.js'
-import { bestEffort, checkLockOwner, withLock } from './turns.js'
 import { type Layer, type ProgressOptions, unpackLayers } from './unpacking.js'
 
 export type ImageNameEntry = Pick<StoredImage, 'name' | 'id' | 'imageRef'>

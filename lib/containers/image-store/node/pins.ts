@@ -4,8 +4,8 @@
 // not keep an image that the user removes.
 
 import * as fs from 'node:fs'
-import { ageMs, isAbandoned, listFolder, processOwnerName } from './owner.js'
-import { bestEffort } from './turns.js'
+import { ageMs, isAbandoned, listFolder, processOwnerName } from './file-owner.js'
+import { bestEffort } from './locks.js'
 
 /** This name is used in place of a pod UID from when the kubelet finds or pulls an image until it starts the container. */
 const placeholderPod = 'expected'

@@ -7,8 +7,8 @@ import * as fs from 'node:fs'
 import { type Descriptor, formatImage, type ImageReference, isDigest, type RegistryCredentials } from '../../registry/index.js'
 import { digestOf, type RegistryClient, type Repository, tryEndpoints } from '../../registry/node/index.js'
 import { fileNameOf, type ImageCache } from './cache.js'
-import { resolveImageContents } from './contents.js'
-import { bestEffort } from './turns.js'
+import { bestEffort } from './locks.js'
+import { resolveImageContents } from './resolve-manifest.js'
 import { imageTooLargeError, type ProgressOptions } from './unpacking.js'
 
 export interface PullOptions extends ProgressOptions {

@@ -18,7 +18,7 @@ import {
 } from '../index.js'
 import type { ByteChunks } from './byte-reader.js'
 import { ImageCache, type ImageNameEntry, isLoaded } from './cache.js'
-import { type LoadOptions, loadArchive } from './load.js'
+import { type LoadOptions, loadArchive } from './load-archive.js'
 import { type PullOptions, pullImage } from './pull.js'
 
 export interface ImageStoreOptions extends Partial<RegistryClient> {

@@ -6,7 +6,7 @@ import { hashChunks, hashFor } from '../../registry/node/index.js'
 import type { ImageLimits, PullProgress } from '../index.js'
 import type { ByteChunks } from './byte-reader.js'
 import { chunkBytes, decompress } from './decompression.js'
-import { RootfsBuilder } from './flat-root.js'
+import { RootfsBuilder } from './rootfs-builder.js'
 import { tarEntries } from './tar.js'
 
 export interface Layer {

@@ -2,7 +2,7 @@
 
 import { formatTime } from '../../../kubernetes/object/index.js'
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import { durationMs, GoFlags } from '../arguments.js'
+import { durationMs, GoFlags } from '../go-flags.js'
 import type { ProgramContext, ProgramHandlers } from '../program.js'
 
 const noHandlers: ProgramHandlers = {}

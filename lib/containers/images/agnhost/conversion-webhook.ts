@@ -3,7 +3,7 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { ProgramContext, ProgramHandlers } from '../program.js'
-import { serveReviews } from './tls-server.js'
+import { serveReviews } from './review-server.js'
 
 type Json = Readonly<Record<string, unknown>>
 

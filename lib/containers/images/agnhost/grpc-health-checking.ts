@@ -1,8 +1,8 @@
 // Implements agnhost's `grpc-health-checking`. It serves grpc.health.v1, and HTTP requests switch its status.
 
-import { GoFlags } from '../arguments.js'
+import { GoFlags } from '../go-flags.js'
 import type { ProgramContext, ProgramHandlers } from '../program.js'
-import { exitOnTermination, textResponse } from '../web/answers.js'
+import { exitOnTermination, textResponse } from '../web/http-server.js'
 
 export function grpcHealthChecking(process: ProgramContext, args: readonly string[]): ProgramHandlers {
   const flags = new GoFlags(args, 'port http-port delay-unhealthy-sec service tls-cert-file tls-private-key-file')

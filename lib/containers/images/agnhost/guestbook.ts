@@ -3,9 +3,9 @@
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
-import { GoFlags } from '../arguments.js'
+import { GoFlags } from '../go-flags.js'
 import type { ProgramContext, ProgramHandlers, ProgramResponse } from '../program.js'
-import { parseQuery, serveHttp, textResponse } from '../web/answers.js'
+import { parseQuery, serveHttp, textResponse } from '../web/http-server.js'
 
 const registerTimeoutMs = 15_000
 const retryMs = 1_000

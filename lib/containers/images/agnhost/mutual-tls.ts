@@ -1,10 +1,10 @@
 // Implements agnhost's `mtlsserver` and `mtlsclient`, which authenticate each other with pod certificates and a trust bundle.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import { GoFlags } from '../arguments.js'
+import { GoFlags } from '../go-flags.js'
 import type { ProgramContext, ProgramHandlers } from '../program.js'
-import { exitOnTermination, textResponse } from '../web/answers.js'
-import { readTextFile } from './tls-server.js'
+import { exitOnTermination, textResponse } from '../web/http-server.js'
+import { readTextFile } from './review-server.js'
 
 const pollIntervalMs = 10_000
 

@@ -4,9 +4,9 @@
 // It uses no host resources, and only changes the usage that its pod reports.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import { GoFlags } from '../arguments.js'
+import { GoFlags } from '../go-flags.js'
 import type { ProgramContext, ProgramHandlers, ProgramResponse } from '../program.js'
-import { parseQuery, serveHttp, textResponse } from '../web/answers.js'
+import { parseQuery, serveHttp, textResponse } from '../web/http-server.js'
 
 const decoder = new TextDecoder()
 const timeoutMs = 10_000

@@ -1,12 +1,12 @@
 // The simple servers of agnhost, most of which return fixed responses.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { GoFlags } from '../arguments.js'
+import { GoFlags } from '../go-flags.js'
 import type { ProgramContext, ProgramHandlers, ProgramResponse } from '../program.js'
-import { exitOnTermination, jsonResponse, parseQuery, redirect, serveHttp, textResponse } from '../web/answers.js'
+import { escapeHtml } from '../web/default-pages.js'
+import { exitOnTermination, jsonResponse, parseQuery, redirect, serveHttp, textResponse } from '../web/http-server.js'
 import { extensionOf, mediaTypesByExtension } from '../web/mime.js'
 import { normalizeRequestPath } from '../web/request-path.js'
-import { escapeHtml } from '../web/welcome.js'
 import { loadCertificate } from './certificate.js'
 
 const encoder = new TextEncoder()

@@ -3,7 +3,7 @@
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { ProgramContext, ProgramHandlers } from '../program.js'
-import { type NamedContainer, type ReviewRequest, serveReviews } from './tls-server.js'
+import { type NamedContainer, type ReviewRequest, serveReviews } from './review-server.js'
 
 const testKey = 'webhook-e2e-test'
 const delayMs = 5_000

@@ -2,13 +2,13 @@
 // that they are not simulated. The webhook allows every request.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import { durationMs, GoFlags } from '../arguments.js'
-import { errorMessageOf, type InClusterResponse, requestApi } from '../own-account.js'
-import { objectPath } from '../own-objects.js'
+import { durationMs, GoFlags } from '../go-flags.js'
+import { errorMessageOf, type InClusterResponse, requestApi } from '../in-cluster-client.js'
+import { objectPath } from '../in-cluster-informer.js'
 import type { Certificate, Image, Program, ProgramContext, ProgramHandlers } from '../program.js'
 import { approveReview } from '../unknown/simulated.js'
+import { CaInjector } from './ca-injector.js'
 import { CertificateController, secretsPath } from './controller.js'
-import { CaInjector } from './injection.js'
 
 const yearMs = 365 * 86_400_000
 

@@ -12,8 +12,8 @@ import type {
 } from '../../../io/crypto/index.js'
 import { type Condition, formatTime } from '../../../kubernetes/object/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
-import { durationMs } from '../arguments.js'
-import type { InformerMetadata } from '../own-objects.js'
+import { durationMs } from '../go-flags.js'
+import type { InformerMetadata } from '../in-cluster-informer.js'
 
 export interface IssuerRef {
   readonly name: string

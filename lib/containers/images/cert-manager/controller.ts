@@ -7,8 +7,8 @@
 import type { CertificateInfo, IssuedCertificate } from '../../../io/crypto/index.js'
 import { deepEqual } from '../../../kubernetes/object/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
-import { errorMessageOf, requestApi } from '../own-account.js'
-import { InClusterInformer, type InformerMetadata, objectPath } from '../own-objects.js'
+import { errorMessageOf, requestApi } from '../in-cluster-client.js'
+import { InClusterInformer, type InformerMetadata, objectPath } from '../in-cluster-informer.js'
 import type { ProgramContext } from '../program.js'
 import {
   type Certificate,

@@ -2,7 +2,7 @@
 // This follows cert-manager's pkg/controller/certificate-shim.
 
 import { getOwn } from '../../../runtime/std/index.js'
-import type { InformerMetadata } from '../own-objects.js'
+import type { InformerMetadata } from '../in-cluster-informer.js'
 import type { Certificate } from './certificates.js'
 
 export interface Ingress {

@@ -3,7 +3,7 @@
 
 import type { CertificateInfo } from '../../../io/crypto/index.js'
 import type { Condition } from '../../../kubernetes/object/index.js'
-import type { InformerMetadata } from '../own-objects.js'
+import type { InformerMetadata } from '../in-cluster-informer.js'
 import type { ConditionReason, IssuerRef, TlsSecret } from './certificates.js'
 
 export interface Issuer {

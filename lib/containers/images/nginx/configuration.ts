@@ -5,9 +5,9 @@
 
 import { mediaTypesByExtension } from '../web/mime.js'
 import { type AccessRule, parseAccessRule } from './access.js'
-import { parseRewriteRule, type RewriteRule } from './changes.js'
 import { type Expiry, parseExpiry } from './expiry.js'
 import { parseMap, type VariableMap } from './maps.js'
+import { parseRewriteRule, type RewriteRule } from './rewrite.js'
 import { configError, type Directive } from './syntax.js'
 import { checkVariables } from './variables.js'
 

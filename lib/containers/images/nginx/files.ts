@@ -3,8 +3,8 @@
 import type { ShellFiles } from '../../shell/index.js'
 import { osRelease } from '../os-release.js'
 import type { ProgramContext } from '../program.js'
+import { welcomePage } from '../web/default-pages.js'
 import { mediaTypes } from '../web/mime.js'
-import { welcomePage } from '../web/welcome.js'
 
 export const mainConfigFile = '/etc/nginx/nginx.conf'
 

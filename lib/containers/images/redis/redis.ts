@@ -4,9 +4,9 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
-import { GoFlags } from '../arguments.js'
+import { GoFlags } from '../go-flags.js'
 import type { Image, ProgramContext, ProgramHandlers, SocketReply } from '../program.js'
-import { exitOnTermination } from '../web/answers.js'
+import { exitOnTermination } from '../web/http-server.js'
 import { bitnamiEntrypoint, bitnamiFiles, bitnamiRunScript, optionsFromEnv } from './bitnami.js'
 import { commandKind, type Database, execute, isAuthenticated, masterDownError, masterOf, readOnlyError, type Session } from './commands.js'
 import { commandBytesMax, decodeCommand, encodeCommand, encodeReply, formatReply } from './protocol.js'

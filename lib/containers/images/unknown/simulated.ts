@@ -6,8 +6,8 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Certificate, Image, ProgramContext, ProgramHandlers, ProgramResponse, SocketReply } from '../program.js'
-import { createBootstrapObjects } from './made-objects.js'
-import { wellKnownPorts } from './usual-ports.js'
+import { createBootstrapObjects } from './bootstrap-objects.js'
+import { wellKnownPorts } from './well-known-ports.js'
 
 const noBytes = new Uint8Array(0)
 const encoder = new TextEncoder()

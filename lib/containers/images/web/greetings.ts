@@ -3,7 +3,7 @@
 import type { HttpRequest } from '../../../io/http/index.js'
 import { decodeUtf8 } from '../../../runtime/std/index.js'
 import type { Image, ProgramContext } from '../program.js'
-import { serveHttp, textResponse } from './answers.js'
+import { serveHttp, textResponse } from './http-server.js'
 import { titleCase } from './whoami.js'
 
 interface Greeting {

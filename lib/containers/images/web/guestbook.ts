@@ -4,7 +4,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { decodeUtf8, joinHostPort } from '../../../runtime/std/index.js'
 import type { Image, ProgramContext, ProgramHandlers, ProgramResponse } from '../program.js'
 import { encodeCommand, formatReply } from '../redis/protocol.js'
-import { jsonResponse, parseQuery, serveHttp, textResponse } from './answers.js'
+import { jsonResponse, parseQuery, serveHttp, textResponse } from './http-server.js'
 
 export const guestbookFrontend: Image = {
   repositories: [

@@ -1,8 +1,8 @@
 // A stand-in for http-echo, which responds to every request with a configured text.
 
-import { GoFlags } from '../arguments.js'
+import { GoFlags } from '../go-flags.js'
 import type { Image, ProgramContext, ProgramHandlers } from '../program.js'
-import { serveHttp, textResponse } from './answers.js'
+import { serveHttp, textResponse } from './http-server.js'
 
 export const httpEcho: Image = {
   repositories: ['docker.io/hashicorp/http-echo'],

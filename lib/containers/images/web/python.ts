@@ -4,10 +4,10 @@
 import { formatTime } from '../../../kubernetes/object/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Image, ProgramContext, ProgramHandlers, ProgramResponse } from '../program.js'
-import { textResponse } from './answers.js'
+import { escapeHtml } from './default-pages.js'
+import { textResponse } from './http-server.js'
 import { extensionOf, mediaTypesByExtension } from './mime.js'
 import { normalizeRequestPath } from './request-path.js'
-import { escapeHtml } from './welcome.js'
 
 export const python: Image = {
   repositories: ['docker.io/library/python'],

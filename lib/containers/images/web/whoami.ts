@@ -2,9 +2,9 @@
 // balancers often use it as a backend.
 
 import { fieldValues } from '../../../io/sockets/index.js'
-import { GoFlags } from '../arguments.js'
+import { GoFlags } from '../go-flags.js'
 import type { Image, ProgramContext, ProgramHandlers } from '../program.js'
-import { jsonResponse, parseQuery, serveHttp, textResponse } from './answers.js'
+import { jsonResponse, parseQuery, serveHttp, textResponse } from './http-server.js'
 
 export const whoami: Image = {
   repositories: ['docker.io/traefik/whoami', 'docker.io/containous/whoami', 'ghcr.io/traefik/whoami'],

@@ -18,11 +18,11 @@ import {
 import { type PortServices, scratchDirOf } from '../../../runtime/threads/index.js'
 import type { ModuleOwner, ModuleProtocol, ModuleRun } from '../index.js'
 import { reportBypasses } from './bypasses.js'
-import { routeOutgoingConnections } from './dials.js'
-import { ModuleFiles } from './files.js'
-import { ModuleListeners } from './listens.js'
-import { createClusterResolver, routeLookups } from './names.js'
-import { type FetchHandler, ModuleServers } from './servers.js'
+import { createClusterResolver, routeLookups } from './dns-lookup.js'
+import { type FetchHandler, ModuleServers } from './http-servers.js'
+import { ModuleListeners } from './listeners.js'
+import { ModuleFiles } from './mounted-files.js'
+import { routeOutgoingConnections } from './outgoing-connections.js'
 
 type Main = (container: object) => unknown
 

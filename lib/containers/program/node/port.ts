@@ -15,8 +15,8 @@ import {
 } from '../../../runtime/actor/index.js'
 import type { PortServices } from '../../../runtime/threads/index.js'
 import type { ProgramOwner, ProgramProtocol } from '../index.js'
-import { execInteractive, execute } from './commands.js'
-import { RunningProgram } from './replica.js'
+import { execInteractive, execute } from './exec.js'
+import { RunningProgram } from './running-program.js'
 
 interface InternalMessages {
   worked(work: { readonly later: DeferredReply<unknown>; readonly outcome: unknown }): void

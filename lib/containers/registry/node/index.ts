@@ -1,5 +1,5 @@
 // A client for OCI registries that only pulls images.
 
-export { type RegistryClient, tryEndpoints } from './attempts.js'
 export { checkDigest, digestOf, hashChunks, hashFor } from './digest.js'
+export { type RegistryClient, tryEndpoints } from './pull-attempts.js'
 export type { Repository } from './repository.js'

@@ -9,8 +9,8 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import type { HostMount } from '../../../kubernetes/kubelet/index.js'
 import { isWithin } from '../../../runtime/std/index.js'
-import { resolveVolumeBase } from './places.js'
-import { mountInDirectory, type NodeMountNamespace, unmount } from './volumes-node.js'
+import { mountInDirectory, type NodeMountNamespace, unmount } from './node-mounts.js'
+import { resolveVolumeBase } from './volume-paths.js'
 
 export class MountedRoot {
   readonly #node: NodeMountNamespace

@@ -30,9 +30,9 @@ import {
 import { writeAtomically } from './atomic-writer.js'
 import { hostPathEvents } from './host-path-events.js'
 import { MountedRoot } from './mounted-root.js'
+import { mountInDirectory, type NodeMountNamespace, unmount } from './node-mounts.js'
 import { withMappedOwners } from './owners.js'
-import { makeMountPoint, prepareHostPath, readRegularFile, resolveSubPath, resolveVolumeBase } from './places.js'
-import { mountInDirectory, type NodeMountNamespace, unmount } from './volumes-node.js'
+import { makeMountPoint, prepareHostPath, readRegularFile, resolveSubPath, resolveVolumeBase } from './volume-paths.js'
 
 /** An entry of `mounts` in the OCI runtime specification. */
 export interface BindMount {

@@ -1,6 +1,6 @@
 // The standard input that a client sends to a command, either through a pipe or through a terminal (see `terminal.ts`).
 
-import { fromBuffer } from './system/bytes.js'
+import { fromBuffer } from './system/byte-strings.js'
 import { Pipe } from './system/streams.js'
 
 export interface ShellInput {

@@ -42,15 +42,15 @@ import {
   type ShellWrite,
   terminationMessageBytesMax
 } from '../index.js'
+import type { AskClient, ClientSession } from './client-session.js'
 import { executableNotFound, runToCompletion, ShellCommand } from './command.js'
+import { ExecSessions, type ExecSessionsHost } from './exec-sessions.js'
 import { readEntry, readFileOrNull, readVolumeFile, writeRunFile } from './file-access.js'
 import { PipeInput } from './input.js'
 import { OutputBatcher } from './output.js'
-import { OwnerClient } from './owner-asks.js'
-import { SleepTimers } from './sleeps.js'
+import { OwnerClient } from './owner-client.js'
+import { SleepTimers } from './sleep-timers.js'
 import { ProcessTable, type ProgramResult } from './system/process-table.js'
-import type { AskClient, ClientSession } from './talk.js'
-import { ExecSessions, type ExecSessionsHost } from './talks.js'
 import { ShellTerminal } from './terminal/terminal.js'
 
 const runsMax = 512

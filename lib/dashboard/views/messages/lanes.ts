@@ -4,7 +4,7 @@
 // outnumbers the lanes, such as a thousand kubelets, always share one lane, except for any that are much busier than the rest.
 
 import { addToMultimap } from '../../../runtime/std/index.js'
-import { actorNameOf, compareNatural, isOutsideCluster, machineOf } from '../naming.js'
+import { actorNameOf, compareNatural, isOutsideCluster, machineOf } from '../formatting.js'
 
 export interface Lane {
   /** An actor's address, a machine, or `othersKey`. */

@@ -2,7 +2,7 @@
 
 import { containerHealth, type Health, type HealthLevel, type OwnershipNode, worstHealthOf } from '../../../kubernetes/health/index.js'
 import { formatCount } from '../../../runtime/std/index.js'
-import { namespacedNameOf, type ObjectIndex, type ObjectTreeNode } from './objects.js'
+import { namespacedNameOf, type ObjectIndex, type ObjectTreeNode } from './object-index.js'
 
 export type Grouping = 'workloads' | 'services' | 'nodes' | 'kinds'
 

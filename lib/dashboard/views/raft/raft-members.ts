@@ -9,9 +9,9 @@ import {
   type RaftMessageSummary
 } from '../../../runtime/trace/index.js'
 import type { ClusterHistory } from '../../cluster-history/index.js'
+import { actorNameOf, compareNatural, formatNameList, machineOf } from '../formatting.js'
 import { isRemovalReason } from '../leaders.js'
-import { actorNameOf, compareNatural, formatNameList, machineOf } from '../naming.js'
-import { type InferredMember, inferMembersAt } from './members.js'
+import { type InferredMember, inferMembersAt } from './inferred-members.js'
 
 export interface RaftMember {
   readonly address: string

@@ -5,7 +5,9 @@
 
 import type { ActorRecord, MessageRecord } from '../../../runtime/trace/index.js'
 import type { ClusterHistory } from '../../cluster-history/index.js'
-import { formatDurationUs } from '../naming.js'
+import { formatDurationUs } from '../formatting.js'
+import { explainElectionStart } from './election-reasons.js'
+import { describeRaftMessage } from './message-descriptions.js'
 import {
   isSplitVote,
   isVoteRequest,
@@ -20,8 +22,6 @@ import {
   votesIn,
   votesSentUntil
 } from './raft-members.js'
-import { explainElectionStart } from './raft-reasons.js'
-import { describeRaftMessage } from './raft-sayings.js'
 import { droppedUs } from './ring.js'
 
 export interface RaftStep {

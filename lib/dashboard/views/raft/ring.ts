@@ -5,9 +5,9 @@
 import type { MessageRecord } from '../../../runtime/trace/index.js'
 import type { Action } from '../../actions/index.js'
 import type { ClusterHistory } from '../../cluster-history/index.js'
+import { explainLeadership } from './election-reasons.js'
+import { describeRaftMessage, type RaftMessageDescription } from './message-descriptions.js'
 import { isSplitVote, memberName, memberNames, type RaftMember, raftMembersAt, termOfEntry } from './raft-members.js'
-import { explainLeadership } from './raft-reasons.js'
-import { describeRaftMessage, type RaftMessageDescription } from './raft-sayings.js'
 
 export interface Ring {
   /** A sentence that says which member is the leader and why, or why there is no leader. */

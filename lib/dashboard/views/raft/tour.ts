@@ -6,7 +6,7 @@
 
 import type { Action } from '../../actions/index.js'
 import type { ClusterHistory } from '../../cluster-history/index.js'
-import { formatDurationUs, machineOf } from '../naming.js'
+import { formatDurationUs, machineOf } from '../formatting.js'
 import { isSplitVote, memberName, memberNames, raftMembersAt, storesAt, supportersOf, votesSentUntil } from './raft-members.js'
 
 export interface TourStop {

@@ -15,7 +15,7 @@ import {
 import { formatCount, getOwn } from '../../../runtime/std/index.js'
 import type { ObjectRecord, TracedObject } from '../../../runtime/trace/index.js'
 import type { ClusterHistory } from '../../cluster-history/index.js'
-import { formatNameList } from '../naming.js'
+import { formatNameList } from '../formatting.js'
 
 export interface PluginRow {
   readonly name: string

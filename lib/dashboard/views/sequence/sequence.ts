@@ -4,8 +4,8 @@
 
 import type { NetworkRecord, VerdictRecord } from '../../../runtime/trace/index.js'
 import type { ClusterHistory } from '../../cluster-history/index.js'
-import { compareNatural, formatNameList, machineOf } from '../naming.js'
-import { isUserActor, verdictAt } from '../story/own-actors.js'
+import { compareNatural, formatNameList, machineOf } from '../formatting.js'
+import { isUserActor, verdictAt } from '../story/user-actors.js'
 import { actorRows } from './actor-rows.js'
 import { batchUsMax, causesOf } from './causes.js'
 import { foldRepeats, mergeBroadcasts } from './folding.js'

@@ -2,11 +2,11 @@
 
 import { formatCount } from '../../../runtime/std/index.js'
 import type { ActionRecord, NoteRecord } from '../../../runtime/trace/index.js'
+import { describeActor, formatDurationUs, formatNameList, machineOf } from '../formatting.js'
 import { isRemovalReason } from '../leaders.js'
-import { describeActor, formatDurationUs, formatNameList, machineOf } from '../naming.js'
-import { describeNetworkChange, findPartitions } from './cuts.js'
-import type { ActorStoryEvent, StoryEvent } from './happenings.js'
+import { describeNetworkChange, findPartitions } from './network-sentences.js'
 import { type ElapsedTime, elapsedSince, type Sentence, SentenceCollector } from './sentences.js'
+import type { ActorStoryEvent, StoryEvent } from './story-events.js'
 import { WorkloadNarrator } from './workload-sentences.js'
 
 const immediateEffectUs = 50_000 // Events within this time after an action are its direct effects, and get no sentence of their own.

@@ -3,11 +3,11 @@
 import type { Problem } from '../../../kubernetes/health/index.js'
 import { type ComponentState, healthOf, problemsOf, quorumSubject, worstHealthOf } from '../../../kubernetes/health/index.js'
 import type { ClusterHistory } from '../../cluster-history/index.js'
+import { isOutsideCluster, machineOf } from '../formatting.js'
 import { isRemovalReason } from '../leaders.js'
-import { isOutsideCluster, machineOf } from '../naming.js'
 
 // These are re-exported here because an index file that refers to another index makes the bundler include all of it,
-// even the scheduler (see build/dashboard/doors.ts).
+// even the scheduler (see build/dashboard/direct-imports.ts).
 export { healthOf, quorumSubject, worstHealthOf }
 
 export function problemsAt(history: ClusterHistory, us: number): Problem[] {

@@ -5,10 +5,10 @@
 
 import type { ActionRecord, MessageRecord, TraceRecord } from '../../../runtime/trace/index.js'
 import type { ClusterHistory } from '../../cluster-history/index.js'
-import { extractStoryEvents, type StoryEvent } from './happenings.js'
 import { type FindHealthyTime, isNetworkAction, Narrator, targetIncludes } from './narrator.js'
 import { problemsAt } from './problems.js'
 import type { Sentence } from './sentences.js'
+import { extractStoryEvents, type StoryEvent } from './story-events.js'
 
 const eventsMax = 20_000
 const evictedFraction = 0.25 // The fraction of the events that is dropped when the limit is exceeded.

@@ -13,7 +13,7 @@ import {
   type WatchRecord
 } from '../../../runtime/trace/index.js'
 import type { ClusterHistory } from '../../cluster-history/index.js'
-import { ChangeIndex, type FieldTerm, resourceOf, type WatchQuery } from './changes.js'
+import { ChangeIndex, type FieldTerm, resourceOf, type WatchQuery } from './change-index.js'
 
 export interface Watcher {
   /** The watcher's actor address, or its user agent if it watches over HTTP. `from` is the address of the apiserver that serves it. */

@@ -2,7 +2,7 @@
 // use.
 
 import { signal, useSignal } from '@preact/signals'
-import type { DashboardState } from '../play.js'
+import type { DashboardState } from '../dashboard-state.js'
 import { loadStyle } from '../style-sheet.js'
 import type { ConsoleKind, ConsolePane } from './pane.js'
 

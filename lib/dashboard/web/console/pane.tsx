@@ -4,7 +4,7 @@ import { useComputed, useSignal } from '@preact/signals'
 import { useRef } from 'preact/hooks'
 import type { TracedObject } from '../../../runtime/trace/index.js'
 import { type ContainerView, containersOf } from '../../views/index.js'
-import type { DashboardState } from '../play.js'
+import type { DashboardState } from '../dashboard-state.js'
 import { Logs } from './logs.js'
 import { Terminal } from './terminal.js'
 

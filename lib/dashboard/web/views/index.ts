@@ -1,7 +1,7 @@
 // The dashboard's tabs, in order. The first is part of the main bundle, and the others are loaded lazily.
 
 import type { DashboardSource } from '../source.js'
-import { lazyView } from './later.js'
+import { lazyView } from './lazy-view.js'
 import { messages } from './messages/messages.js'
 import type { View } from './view.js'
 

@@ -1,7 +1,7 @@
 // A view is one tab of the dashboard. To add one, create a folder here and add a line to `index.ts`.
 
 import type { ComponentType } from 'preact'
-import type { DashboardState } from '../play.js'
+import type { DashboardState } from '../dashboard-state.js'
 
 export interface View {
   /** The name of the view in the URL. */

@@ -4,7 +4,7 @@
 import { isMissing } from '../differences.js'
 import type { Oracle } from '../oracle.js'
 import { qualifiedResourceOf } from '../requests.js'
-import { isBenign } from './benign.js'
+import { isBenign } from './benign-differences.js'
 
 export const driftOracle: Oracle = context => {
   const { normalized, step, isFaultStep, differences } = context

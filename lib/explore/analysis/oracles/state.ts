@@ -1,10 +1,10 @@
 // Detects a state that differs from the reference: a missing or leftover object, a wrong field or a stuck finalizer.
 
 import { isExtra, isMissing } from '../differences.js'
-import { describeOffendingWrite } from '../harm.js'
+import type { NormalizedRun } from '../normalized-run.js'
+import { describeOffendingWrite } from '../offending-write.js'
 import { type Oracle, type StateDifference, type StepContext, type Symptom, symptomId } from '../oracle.js'
-import type { NormalizedRun } from '../reading.js'
-import { isBenign, noteReasonOf } from './benign.js'
+import { isBenign, noteReasonOf } from './benign-differences.js'
 
 const valueLengthMax = 60
 

@@ -2,7 +2,7 @@
 // since that is how an operator migrates its children.
 
 import { firstNames } from '../../../runtime/std/index.js'
-import { describeWrite } from '../harm.js'
+import { describeWrite } from '../offending-write.js'
 import { type Oracle, type StepContext, type Symptom, symptomId } from '../oracle.js'
 
 const dataKindPattern = /^(PersistentVolumeClaim|Secret) /

@@ -1,7 +1,7 @@
 // `conflict` plans let someone else change an object just before the operator writes it. They find conflicts that are dropped or retried
 // wrongly. A write without a resource version cannot conflict, so it gets no plan.
 
-import { requestKey } from '../outline.js'
+import { requestKey } from '../run-outline.js'
 import { type Planner, plannedWrites } from './draft.js'
 
 export const planConflicts: Planner = outline =>

@@ -1,8 +1,8 @@
 // A draft is a plan that has no id or position yet. Each kind of plan is a function that returns drafts.
 
-import { type RunOutline, requestKey, type StepOutline } from '../outline.js'
 import type { Plan, RequestSelector } from '../plan.js'
 import { namespacedName, shortResource } from '../requests.js'
+import { type RunOutline, requestKey, type StepOutline } from '../run-outline.js'
 
 export type Planner = (outline: RunOutline) => PlanDraft[]
 

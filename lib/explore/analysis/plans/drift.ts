@@ -1,7 +1,7 @@
 // `drift` plans delete or edit an object that the operator created. They find children that the operator does not restore.
 
-import type { CreatedChild } from '../outline.js'
 import { namespacedName, shortResource } from '../requests.js'
+import type { CreatedChild } from '../run-outline.js'
 import type { PlanDraft, Planner } from './draft.js'
 
 /** Deleting these destroys their data or contents, which no operator can restore. */

@@ -2,8 +2,8 @@
 //
 // Only a list with `resourceVersion=0` may be stale, so an operator that uses consistent lists gets no such plan.
 
-import type { StepOutline } from '../outline.js'
 import { shortResource } from '../requests.js'
+import type { StepOutline } from '../run-outline.js'
 import { appliedSteps, type PlanDraft, type Planner, withCatchUpDuringWrite } from './draft.js'
 
 /** A stale list goes back at most this many steps that changed its kind. */

@@ -4,14 +4,14 @@
 
 import { type ApiObject, controllerOf } from '../../../kubernetes/object/index.js'
 import { differencesOf, isExtra } from '../differences.js'
-import { describeFailingRequest } from '../harm.js'
-import { timePlaceholder } from '../names.js'
+import { timePlaceholder } from '../name-normalizer.js'
+import { isProgressField } from '../normalized-state.js'
+import { describeFailingRequest } from '../offending-write.js'
 import { type StateDifference, symptomId } from '../oracle.js'
 import { formatDifference } from '../oracles/state.js'
 import type { Reference, StepSample } from '../reference.js'
-import { isProgressField } from '../state.js'
-import { errorTextPattern, findNewStatusError, isUserObject, lastRejectedRequest, userObjectsIn } from './health.js'
-import { isImmutableField, retentionReasonOf } from './limits.js'
+import { isImmutableField, retentionReasonOf } from './immutable-fields.js'
+import { errorTextPattern, findNewStatusError, isUserObject, lastRejectedRequest, userObjectsIn } from './spec-health.js'
 
 export interface UpdateComparison {
   readonly updated: StepSample

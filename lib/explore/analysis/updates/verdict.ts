@@ -2,11 +2,11 @@
 
 import { symptomId } from '../oracle.js'
 import { findCrashSymptoms } from '../oracles/crash.js'
-import { unsettledSymptom } from '../oracles/rest.js'
+import { unsettledSymptom } from '../oracles/unfinished-step.js'
+import type { RecordedRun } from '../recorded-run.js'
 import { normalizeRun, type Reference, type StepSample } from '../reference.js'
-import type { RecordedRun } from '../run.js'
 import { differencesFromFreshStart, findUpdateSymptoms, type UpdateSymptom } from './compare.js'
-import { isSpecBroken, isUserObject, mayHaveGivenUp } from './health.js'
+import { isSpecBroken, isUserObject, mayHaveGivenUp } from './spec-health.js'
 
 export interface UpdateSteps {
   /** The step that applies the update. It is never the first. */

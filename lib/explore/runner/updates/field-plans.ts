@@ -14,9 +14,9 @@ import {
   generateFieldEdits,
   mergePatchOf
 } from '../../analysis/index.js'
+import type { ClusterPool } from '../cluster-pool.js'
 import { ExploreError } from '../explore-error.js'
 import type { SearchOptions, WorkloadStep } from '../options.js'
-import type { ClusterPool } from '../pool.js'
 import { freshSteps, objectsInSteps, routesBetween, type UpdatePlan } from './update-plans.js'
 
 export interface FieldPlans {

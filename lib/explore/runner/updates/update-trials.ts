@@ -21,10 +21,10 @@ import {
   type UpdateVerdict,
   usualTimerMsMax
 } from '../../analysis/index.js'
+import type { AnomalyConfirmer } from '../anomaly-confirmation.js'
+import type { JobPriority } from '../cluster-pool.js'
 import type { WorkloadStep } from '../options.js'
-import type { JobPriority } from '../pool.js'
 import type { RunSpec } from '../run-record.js'
-import type { AnomalyConfirmer } from '../trials.js'
 import { type UpdatePlan, type UpdateRoutes, type UpdateSample, undoStepName } from './update-plans.js'
 
 export interface UpdateRunner {

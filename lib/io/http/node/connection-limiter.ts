@@ -1,9 +1,9 @@
-// Applies the limits for unauthenticated connections (`strangers.ts`) to the sockets of one listener. Clients on this
+// Applies the limits for unauthenticated connections (`unauthenticated-connections.ts`) to the sockets of one listener. Clients on this
 // machine are exempt.
 
 import type { Server, Socket } from 'node:net'
 import type { BodyBudget, RequestMetadata } from './exchange.js'
-import { UnauthenticatedConnections, unauthenticatedLimits } from './strangers.js'
+import { UnauthenticatedConnections, unauthenticatedLimits } from './unauthenticated-connections.js'
 
 /** There may be 5,000 real nodes, each with a kubelet and a kube-proxy. */
 const connectionsMax = 16_384

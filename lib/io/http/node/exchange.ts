@@ -9,8 +9,8 @@ import { encodeHeaders, readHeaderFields } from '../../network/index.js'
 import type { OutgoingHeaders as Head } from '../../sockets/index.js'
 import type { HttpRequest } from '../index.js'
 import type { BodyQueue, QueuedBody } from './body-queue.js'
+import { type BodyBytes, ChunkedBytes, socketWriteBytesMax } from './chunked-bytes.js'
 import type { IdleGc } from './idle-gc.js'
-import { type BodyBytes, ChunkedBytes, socketWriteBytesMax } from './parts.js'
 
 export interface ExchangeEvents {
   /** Resets the connection. Returns false if the connection no longer exists. */

@@ -21,10 +21,10 @@ import {
   type HttpResponse,
   type HttpStreamsProtocol
 } from '../index.js'
+import { bytesOf } from './chunked-bytes.js'
 import type { Exchange } from './exchange.js'
 import { GzippedBody } from './gzipped-body.js'
 import { HttpListener, type HttpListenerEvents } from './listener.js'
-import { bytesOf } from './parts.js'
 import { createStreamHandlers } from './streams/http-streams.js'
 
 /** Socket events, which the port sends to itself as messages. */

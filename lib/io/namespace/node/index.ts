@@ -3,5 +3,5 @@
 export { type IdMapping, idMapping, subordinateRange } from './id-mapping.js'
 export { explainUnshareFailure } from './restrictions.js'
 export { SocketSource } from './socket-source.js'
-export { findTool, withSystemPath } from './tools.js'
+export { findTool, withSystemPath } from './system-tools.js'
 export { runInUserNamespace, unshare } from './user-namespace.js'

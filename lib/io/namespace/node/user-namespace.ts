@@ -11,7 +11,7 @@ import type { Duplex } from 'node:stream'
 import { promisify } from 'node:util'
 import { identityMap, subordinateRange } from './id-mapping.js'
 import { explainUnshareFailure } from './restrictions.js'
-import { findTool, withSystemPath } from './tools.js'
+import { findTool, withSystemPath } from './system-tools.js'
 
 export interface UnshareOptions {
   /** Flags for `unshare` that create further namespaces, such as `--net`. */

@@ -49,10 +49,10 @@ import {
   type SocketsProtocol,
   type Transport
 } from '../index.js'
-import { BackendWatch } from './backends.js'
+import { BackendWatch } from './backend-watch.js'
 import { type CancellableOperation, dial, exchange, fetchOnce } from './client.js'
 import { Gateway } from './gateway.js'
-import { OwnerResponder } from './hearing.js'
+import { OwnerResponder } from './owner-responder.js'
 import { Pipe } from './pipe.js'
 import { openTcp } from './tcp.js'
 import { openUdp, UdpListener, type UdpSession } from './udp.js'

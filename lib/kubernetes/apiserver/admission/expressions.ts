@@ -17,7 +17,7 @@ import { serviceAccount } from '../authentication/user.js'
 import { type AuthorizationVerdict, verdictOf } from '../authorization/authorizer.js'
 import type { AdmissionAttributes, ResourceIdentity } from './attributes.js'
 import type { PluginContext } from './plugin.js'
-import { buildAdmissionRequest } from './webhooks/review.js'
+import { buildAdmissionRequest } from './webhooks/admission-review.js'
 
 export interface VersionedObjects {
   readonly object: ApiObject | undefined

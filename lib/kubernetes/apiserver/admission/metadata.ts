@@ -2,8 +2,8 @@
 // endpoints/handlers: dedupOwnerReferences, and the admission of managed fields).
 
 import { type ApiObject, checkManagedFieldsEntries, type ManagedFieldsEntry } from '../../object/index.js'
-import { setEntries } from '../apply/fields.js'
-import { addWarnings, type ResourceCall } from '../request/call.js'
+import { setEntries } from '../apply/field-ownership.js'
+import { addWarnings, type ResourceCall } from '../request/resource-call.js'
 
 /** `entries` are the object's managedFields from before admission. They are restored if a webhook made them invalid. */
 export function repairMetadata(call: ResourceCall, object: ApiObject, entries: ManagedFieldsEntry[] | undefined): void {

@@ -16,12 +16,12 @@ import {
 } from '../../kinds/index.js'
 import { type ApiObject, type Condition, setCondition } from '../../object/index.js'
 import type { LoopbackClient } from '../context/loopback.js'
-import { callRemote, type RemoteCallResult } from '../remote/call.js'
-import { getCachedCoreObject, listServiceEndpoints } from '../remote/service-place.js'
-import type { AggregationContext } from './forwarding.js'
-import { aggregatorUser, configOf, identityHeadersOf } from './forwarding.js'
-import type { RemoteApiService, RemoteDiscovery } from './remotes.js'
-import { findOpenApiUrl, parseResourceList } from './resources.js'
+import { callRemote, type RemoteCallResult } from '../remote/https-client.js'
+import { getCachedCoreObject, listServiceEndpoints } from '../remote/service-endpoints.js'
+import type { AggregationContext } from './proxy.js'
+import { aggregatorUser, configOf, identityHeadersOf } from './proxy.js'
+import type { RemoteApiService, RemoteDiscovery } from './remote-api-services.js'
+import { findOpenApiUrl, parseResourceList } from './remote-discovery.js'
 
 const probeTimeoutMs = 5_000
 const probeIntervalMs = 30_000

@@ -6,14 +6,14 @@ import type { HttpRequest } from '../../../io/http/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
 import { attributesOf } from '../authorization/authorizer.js'
 import type { ServerContext } from '../context/context.js'
-import type { IncomingRequest } from '../request/incoming.js'
+import type { IncomingRequest } from '../request/incoming-request.js'
 import { parseTarget } from '../request/request-info.js'
 import { makeUid } from '../resources/uid.js'
 import { AuditedRequest, type AuditSink } from './audited-request.js'
 import { type AuditEvent, AuditEventQueue } from './event-queue.js'
-import { type AuditLogSettings, createLogBackend } from './log-outlet.js'
+import { type AuditLogSettings, createLogBackend } from './log-backend.js'
 import { type AuditPolicy, evaluateAuditPolicy } from './policy.js'
-import { type AuditWebhookSettings, createWebhookBackend } from './webhook-outlet.js'
+import { type AuditWebhookSettings, createWebhookBackend } from './webhook-backend.js'
 
 export interface AuditSettings {
   readonly policy: AuditPolicy

@@ -3,7 +3,7 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { ServerContext } from '../context/context.js'
-import { type ConfiguredServer, postReview } from '../remote/configured.js'
+import { type ConfiguredServer, postReview } from '../remote/configured-server-client.js'
 import type { AuthenticationContext, AuthenticatorSettings, TokenAuthenticator, TokenUser } from './token-authenticator.js'
 
 export interface TokenWebhookSettings {

@@ -5,7 +5,7 @@ import { type AuthConfigExpression, compileAuthConfigExpression } from '../../ce
 import { type LabelOperator, parseLabelSelector } from '../../object/index.js'
 import type { User } from '../authentication/user.js'
 import type { ServerContext } from '../context/context.js'
-import { type ConfiguredServer, postReview } from '../remote/configured.js'
+import { type ConfiguredServer, postReview } from '../remote/configured-server-client.js'
 import { type AuthorizationAttributes, type AuthorizationVerdict, type Authorizer, noOpinion, type UserRules } from './authorizer.js'
 import type { AuthorizationWebhook } from './configuration.js'
 

@@ -7,8 +7,8 @@ import { type Service, type ServiceCIDR, serviceCIDRKind, serviceKind } from '..
 import { defaultServiceCidrName } from '../../names/index.js'
 import { addressLabels, isAddressTaken, serviceReference } from '../admission/services/addresses.js'
 import type { LoopbackClient } from '../context/loopback.js'
-import { entriesOf } from '../storage/lookup.js'
-import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
+import { entriesOf } from '../storage/cache-lookup.js'
+import { freshTimeoutMs } from '../storage/watch-cache/reflector.js'
 import { prefixEnd } from '../storage/watch-cache/watch-cache.js'
 import { type BootstrapContext, defaultServiceCidr, markRangeReady, serviceCidrsPath } from './bootstrap.js'
 

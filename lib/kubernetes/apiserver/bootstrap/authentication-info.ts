@@ -2,7 +2,7 @@
 // pkg/controlplane/controller/clusterauthenticationtrust).
 
 import type { RequestHeaderSettings } from '../authentication/request-header.js'
-import type { KubeletClientCredentials } from '../remote/call.js'
+import type { KubeletClientCredentials } from '../remote/https-client.js'
 
 const name = 'extension-apiserver-authentication'
 export const authenticationInfoPath = `/api/v1/namespaces/kube-system/configmaps/${name}`

@@ -10,12 +10,12 @@ import { formatTime } from '../../object/index.js'
 import { addressAt, parseCidr } from '../admission/services/cidr.js'
 import type { NameServer } from '../context/context.js'
 import type { LoopbackClient } from '../context/loopback.js'
-import { cachedEntry } from '../storage/lookup.js'
+import { cachedEntry } from '../storage/cache-lookup.js'
 import type { Storage } from '../storage/storage.js'
 import type { ClientTrust } from './authentication-info.js'
 import { ensureClusterDns } from './cluster-dns.js'
-import { writeWithRetry } from './ensure.js'
-import { kubernetesEndpoints } from './own-endpoints.js'
+import { kubernetesEndpoints } from './kubernetes-endpoints.js'
+import { writeWithRetry } from './write-with-retry.js'
 
 export interface BootstrapContext extends Storage {
   readonly serviceCidrs: readonly string[]

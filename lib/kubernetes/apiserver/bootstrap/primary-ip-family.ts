@@ -7,8 +7,8 @@ import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { familyOf } from '../../../runtime/std/index.js'
 import { type Service, type ServiceCIDR, serviceCIDRKind, serviceKind } from '../../kinds/index.js'
 import { defaultServiceCidrName } from '../../names/index.js'
-import { cachedEntry } from '../storage/lookup.js'
-import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
+import { cachedEntry } from '../storage/cache-lookup.js'
+import { freshTimeoutMs } from '../storage/watch-cache/reflector.js'
 import type { BootstrapContext } from './bootstrap.js'
 
 const retryMs = 200

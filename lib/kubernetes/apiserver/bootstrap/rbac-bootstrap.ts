@@ -9,10 +9,10 @@ import { defaultPolicy, isControllerRole, standalonePolicy } from '../authorizat
 import { type RbacCorrection, reconcileBinding, reconcileRole } from '../authorization/rbac/reconciliation.js'
 import type { LoopbackClient } from '../context/loopback.js'
 import type { Resource } from '../resources/catalogue.js'
-import { cachedEntry } from '../storage/lookup.js'
-import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
+import { cachedEntry } from '../storage/cache-lookup.js'
+import { freshTimeoutMs } from '../storage/watch-cache/reflector.js'
 import type { BootstrapContext } from './bootstrap.js'
-import { type DefaultObject as Created, createAll, defaultsOf } from './first-write.js'
+import { type DefaultObject as Created, createAll, defaultsOf } from './bulk-create.js'
 
 const retryMs = 200
 const triesMax = 150 // This allows for a store outage of 30 seconds. The next apiserver to start tries again.

@@ -12,7 +12,7 @@ import type { LoopbackClient } from '../context/loopback.js'
 import type { Storage } from '../storage/storage.js'
 import { prefixEnd } from '../storage/watch-cache/watch-cache.js'
 import { updateDnsReadiness } from './cluster-dns.js'
-import { reconcileEndpoints } from './own-endpoints.js'
+import { reconcileEndpoints } from './kubernetes-endpoints.js'
 
 interface ServerEndpoint {
   readonly address: string

@@ -4,7 +4,7 @@
 import type { HttpOwner } from '../../../io/http/index.js'
 import type { Context, JoinProtocol } from '../../../runtime/actor/index.js'
 import type { ApiProtocol } from '../../client/index.js'
-import type { ApiFaults } from './api-rule.js'
+import type { ApiFaults } from './api-fault-rule.js'
 import type { OpenRequest } from './history-entry.js'
 
 /** The messages that an apiserver handles: API requests, events of the HTTP port, and the wait requests of its own flows. */

@@ -16,9 +16,9 @@ import {
 } from '../../kinds/index.js'
 import { type Condition, formatTime } from '../../object/index.js'
 import type { LoopbackClient } from '../context/loopback.js'
-import { cachedEntry, entriesOf } from '../storage/lookup.js'
+import { cachedEntry, entriesOf } from '../storage/cache-lookup.js'
 import type { CacheEntry } from '../storage/watch-cache/entry.js'
-import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
+import { freshTimeoutMs } from '../storage/watch-cache/reflector.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'
 import type { CrdReader, CrdSummary } from './crd-registry.js'
 

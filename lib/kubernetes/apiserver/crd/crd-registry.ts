@@ -11,7 +11,7 @@ import type { Catalogue } from '../resources/catalogue.js'
 import type { CacheReader } from '../storage/storage.js'
 import type { CacheEntry } from '../storage/watch-cache/entry.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'
-import { parseCrdWithoutSchemas } from './outline.js'
+import { parseCrdWithoutSchemas } from './parse-without-schemas.js'
 
 type Names = NonNullable<CustomResourceDefinition['spec']['names']>
 

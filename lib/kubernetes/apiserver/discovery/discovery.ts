@@ -5,8 +5,8 @@
 
 import { encodeBase64, sha256 } from '../../../runtime/std/index.js'
 import { apiVersionOf, type Kind, type Subresource } from '../../kinds/index.js'
-import type { AggregationContext } from '../aggregation/forwarding.js'
-import { type MediaType, parseAccept } from '../request/negotiation.js'
+import type { AggregationContext } from '../aggregation/proxy.js'
+import { type MediaType, parseAccept } from '../request/content-negotiation.js'
 import { subresourceHandlerOf } from '../subresources/handlers.js'
 import { type VirtualResource, verbsOf } from '../virtual/virtual-resources.js'
 

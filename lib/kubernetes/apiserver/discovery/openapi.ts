@@ -21,13 +21,13 @@ import {
   type SwaggerFragment,
   swaggerFragmentOf
 } from '../../openapi/index.js'
-import { type AggregationContext, fetchOpenApiV2 } from '../aggregation/forwarding.js'
-import type { RemoteApiService } from '../aggregation/remotes.js'
-import type { HttpReply } from '../request/call.js'
-import type { BodyChunks } from '../request/list-pieces.js'
-import { jsonType, type MediaType, parseAccept } from '../request/negotiation.js'
+import { type AggregationContext, fetchOpenApiV2 } from '../aggregation/proxy.js'
+import type { RemoteApiService } from '../aggregation/remote-api-services.js'
+import { jsonType, type MediaType, parseAccept } from '../request/content-negotiation.js'
+import type { BodyChunks } from '../request/list-chunks.js'
+import type { HttpReply } from '../request/resource-call.js'
 import { type CrdOpenApiDocument, crdOpenApiDocumentsOf, documentHash } from './crd-openapi.js'
-import type { NonResourceRequest } from './paths.js'
+import type { NonResourceRequest } from './non-resource-paths.js'
 import { encodeSwaggerJson, encodeSwaggerProtobuf, type Swagger } from './swagger.js'
 
 const resourceTimeoutMs = 5_000

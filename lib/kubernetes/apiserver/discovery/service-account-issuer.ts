@@ -4,8 +4,8 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { errors } from '../../object/index.js'
 import type { AuthenticationContext } from '../authentication/token-authenticator.js'
-import type { HttpReply } from '../request/call.js'
-import { jsonReply } from '../request/presentation.js'
+import type { HttpReply } from '../request/resource-call.js'
+import { jsonReply } from '../request/serializer.js'
 
 export const oidcDiscoveryPath = '/.well-known/openid-configuration'
 export const jwksPath = '/openid/v1/jwks'

@@ -5,7 +5,7 @@
 
 import { writeJson } from '../../object/index.js'
 import { type Json, OpenApiEncoder, type SwaggerFragment } from '../../openapi/index.js'
-import type { BodyChunks } from '../request/list-pieces.js'
+import type { BodyChunks } from '../request/list-chunks.js'
 
 export interface Swagger extends SwaggerFragment {
   readonly [member: string]: unknown

@@ -9,11 +9,11 @@ import { type Flow, open, type Sink, type Source, sleep } from '../../../runtime
 import { toBinaryString } from '../../../runtime/std/index.js'
 import { errors } from '../../object/index.js'
 import { attributesOf } from '../authorization/authorizer.js'
-import type { ApiFaults, ApiRule, WatchEffect } from '../context/api-rule.js'
+import type { ApiFaults, ApiRule, WatchEffect } from '../context/api-fault-rule.js'
 import type { ServerContext } from '../context/context.js'
 import { queryFlag } from '../request/request-info.js'
 import type { OpenWatch } from '../verbs/open-watch.js'
-import { counterTimeoutMs, matchesFaultRule, pickFiringRule } from './matching.js'
+import { counterTimeoutMs, matchesFaultRule, pickFiringRule } from './rule-matching.js'
 
 /**
  * The maximum size of the events held back for one watch. If it is exceeded, the watch ends after the held events are

@@ -13,7 +13,7 @@ import {
 } from '../authorization/authorizer.js'
 import { isNoRelationshipError } from '../authorization/node/node-authorizer.js'
 import type { ServerContext } from '../context/context.js'
-import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
+import { freshTimeoutMs } from '../storage/watch-cache/reflector.js'
 import type { Exchange, Filter } from './filter.js'
 
 export function authorization({ ctx, authorization }: { ctx: ServerContext; authorization: AuthorizationContext }): Filter {

@@ -3,7 +3,7 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { TooManyRequests } from '../flowcontrol/too-many-requests.js'
-import { errorReply, type RequestResult, sendResponse, sendResponseNow } from '../request/replies.js'
+import { errorReply, type RequestResult, sendResponse, sendResponseNow } from '../request/send-response.js'
 import { audit } from './audit.js'
 import { authenticatedConnections } from './authenticated-connections.js'
 import { authentication } from './authentication.js'
@@ -13,8 +13,8 @@ import type { Exchange, Filter, RequestOrigin, WrappingFilter } from './filter.j
 import { flowControl } from './flow-control.js'
 import { history } from './history.js'
 import { impersonation } from './impersonation.js'
-import { newerFeatureDetection } from './later-versions.js'
 import { metrics } from './metrics.js'
+import { newerFeatureDetection } from './newer-feature-detection.js'
 import { readiness } from './readiness.js'
 import { requestInfo } from './request-info.js'
 import { routing } from './routing.js'

@@ -6,14 +6,14 @@
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import type { Flow, Sink } from '../../../runtime/actor/index.js'
-import type { RemoteApiService } from '../aggregation/remotes.js'
+import type { RemoteApiService } from '../aggregation/remote-api-services.js'
 import type { AuthorizationAttributes } from '../authorization/authorizer.js'
 import type { Seat } from '../flowcontrol/flow-control.js'
-import { type FilterHeaders, noFilterHeaders } from '../request/heads.js'
-import type { IncomingRequest } from '../request/incoming.js'
-import type { RequestResult } from '../request/replies.js'
+import type { IncomingRequest } from '../request/incoming-request.js'
 import type { RequestTarget } from '../request/request-info.js'
-import type { ResponseStream } from '../request/streamed-answer.js'
+import { type FilterHeaders, noFilterHeaders } from '../request/response-headers.js'
+import type { ResponseStream } from '../request/response-stream.js'
+import type { RequestResult } from '../request/send-response.js'
 import type { RoutedCall } from '../subresources/handlers.js'
 
 export interface Filter {

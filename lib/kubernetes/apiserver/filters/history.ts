@@ -18,9 +18,9 @@ import type {
   RequestUser,
   StoredChange
 } from '../context/history-entry.js'
-import type { HistoryRecord } from '../request/call.js'
-import { readNameFromBody } from '../request/created-names.js'
+import { readNameFromBody } from '../request/name-from-body.js'
 import { isReadVerb } from '../request/request-info.js'
+import type { HistoryRecord } from '../request/resource-call.js'
 import type { Exchange, Filter } from './filter.js'
 import type { StartupState } from './readiness.js'
 

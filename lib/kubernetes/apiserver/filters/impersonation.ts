@@ -9,7 +9,7 @@ import { extraOf, valuesOf } from '../authentication/request-header.js'
 import type { User } from '../authentication/user.js'
 import { type AuthorizationContext, attributesOf } from '../authorization/authorizer.js'
 import { ImpersonationModes, impersonate } from '../authorization/impersonation.js'
-import type { IncomingRequest } from '../request/incoming.js'
+import type { IncomingRequest } from '../request/incoming-request.js'
 import { parseTarget } from '../request/request-info.js'
 import type { Filter } from './filter.js'
 

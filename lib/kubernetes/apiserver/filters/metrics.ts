@@ -5,8 +5,8 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { StatusError } from '../../object/index.js'
 import type { ServerContext } from '../context/context.js'
 import type { Metrics } from '../monitoring/metrics.js'
-import type { ResourceCall } from '../request/call.js'
-import type { IncomingRequest } from '../request/incoming.js'
+import type { IncomingRequest } from '../request/incoming-request.js'
+import type { ResourceCall } from '../request/resource-call.js'
 import type { Exchange, Filter } from './filter.js'
 
 export interface MetricsDependencies {

@@ -6,9 +6,9 @@ import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { Gates } from '../../gates/index.js'
 import { mastersGroup } from '../authentication/user.js'
 import type { ServerContext } from '../context/context.js'
-import { mentionsProtobuf } from '../request/negotiation.js'
-import { loadProtobuf, type ProtobufCodec } from '../request/protobuf/protobuf.js'
-import { type CacheReflector, freshTimeoutMs } from '../storage/watch-cache/feed.js'
+import { mentionsProtobuf } from '../request/content-negotiation.js'
+import { loadProtobuf, type ProtobufCodec } from '../request/protobuf/codec.js'
+import { type CacheReflector, freshTimeoutMs } from '../storage/watch-cache/reflector.js'
 import type { Filter } from './filter.js'
 
 /** State that becomes available only after the server has started listening. */

@@ -5,15 +5,21 @@ import { ask, type Flow } from '../../../runtime/actor/index.js'
 import type { Verb } from '../../kinds/index.js'
 import { kabukiGroup } from '../../names/index.js'
 import { errors, StatusError } from '../../object/index.js'
-import type { AggregationContext } from '../aggregation/forwarding.js'
+import type { AggregationContext } from '../aggregation/proxy.js'
 import type { User } from '../authentication/user.js'
-import { bodyBytesMax, type IncomingRequest } from '../request/incoming.js'
-import { checkWatchFormat, internalClientFormat, metadataOnlyFormat, negotiate, ownedOrFinalizedFormat } from '../request/negotiation.js'
-import { checkQuery, parseTimeoutMs } from '../request/options.js'
+import {
+  checkWatchFormat,
+  internalClientFormat,
+  metadataOnlyFormat,
+  negotiate,
+  ownedOrFinalizedFormat
+} from '../request/content-negotiation.js'
+import { bodyBytesMax, type IncomingRequest } from '../request/incoming-request.js'
+import { checkQuery, parseTimeoutMs } from '../request/query-options.js'
 import { isLongRunning, type RequestTarget, type ResourceRequest } from '../request/request-info.js'
 import type { Catalogue } from '../resources/catalogue.js'
 import type { CacheReader } from '../storage/storage.js'
-import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
+import { freshTimeoutMs } from '../storage/watch-cache/reflector.js'
 import { type RoutedCall, routeResolverOf, subresourceHandlerOf } from '../subresources/handlers.js'
 import { findVirtualResource, type VirtualContext } from '../virtual/virtual-resources.js'
 import type { Exchange, Filter } from './filter.js'

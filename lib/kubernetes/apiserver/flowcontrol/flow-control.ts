@@ -1,7 +1,7 @@
 // Implements API Priority and Fairness. A priority level runs as many requests at once as it has seats, and serves the
 // waiting flows in turn.
 //
-// The algorithms are in `fair-queuing.ts` and `shares.ts`. This file assigns each request to a level and suspends the
+// The algorithms are in `fair-queuing.ts` and `seat-allocation.ts`. This file assigns each request to a level and suspends the
 // requests that must wait. A request that finds free seats continues in the same turn, unless the thread is overloaded
 // (see `time-slices.ts`).
 
@@ -19,15 +19,15 @@ import type { AuthorizationAttributes } from '../authorization/authorizer.js'
 import type { ServerContext } from '../context/context.js'
 import type { RequestTarget } from '../request/request-info.js'
 import type { CacheReader } from '../storage/storage.js'
-import { type FlowRejectionReason, FlowSchemaCounters, flowControlMetricFamilies } from './counts.js'
 import { QueueSet, type QueuingConfig, type SeatRequest } from './fair-queuing.js'
 import { distinguisherOf, matchesFlowSchema } from './flow-schemas.js'
+import { type FlowRejectionReason, FlowSchemaCounters, flowControlMetricFamilies } from './metrics.js'
 import { readFlowControlConfig, referencesLevel } from './priority-levels.js'
 import { RetryAfterTracker } from './retry-after.js'
-import { allocateSeats, computeSeatShares, type SeatShare, seatsTotal } from './shares.js'
+import { allocateSeats, computeSeatShares, type SeatShare, seatsTotal } from './seat-allocation.js'
 import { TimeSlices } from './time-slices.js'
 import { TooManyRequests } from './too-many-requests.js'
-import { estimateSeats } from './width.js'
+import { estimateSeats } from './work-estimator.js'
 
 /** The share of its timeout that a request may wait in a queue, as upstream. */
 const queueWaitFraction = 1 / 4

@@ -8,7 +8,7 @@ import {
   priorityLevelConfigurationKind
 } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
-import { entriesOf } from '../storage/lookup.js'
+import { entriesOf } from '../storage/cache-lookup.js'
 import type { CacheReader } from '../storage/storage.js'
 import { defaultFlowSchemas, defaultPriorityLevels } from './default-configuration.js'
 import { sortByPrecedence } from './flow-schemas.js'

@@ -1,8 +1,8 @@
 // The 429 error for a request that can get neither a seat nor a place in a queue. As upstream, the HTTP response is plain text.
 
 import { errors, StatusError } from '../../object/index.js'
-import type { HttpReply } from '../request/call.js'
-import { plainError } from '../request/presentation.js'
+import type { HttpReply } from '../request/resource-call.js'
+import { plainError } from '../request/serializer.js'
 
 export class TooManyRequests extends StatusError {
   /** The response for HTTP clients. In-process components receive the Status instead. */

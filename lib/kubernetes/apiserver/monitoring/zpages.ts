@@ -3,8 +3,8 @@
 import { type Gates, versionOf } from '../../gates/index.js'
 import { errors, formatTime } from '../../object/index.js'
 import { formatYaml } from '../../yaml/index.js'
-import type { HttpReply } from '../request/call.js'
-import { jsonType, parseAccept, yamlType } from '../request/negotiation.js'
+import { jsonType, parseAccept, yamlType } from '../request/content-negotiation.js'
+import type { HttpReply } from '../request/resource-call.js'
 import { textReply } from './health.js'
 import type { MonitoringContext } from './metrics.js'
 

@@ -23,9 +23,9 @@ import { isKabukiNodeName, standInSettings, standInSettingsMap } from '../../nam
 import { clusterPodRange } from '../../network/index.js'
 import { formatTime } from '../../object/index.js'
 import type { LoopbackClient } from '../context/loopback.js'
-import { cachedEntry, entriesOf, memoizePerEntry } from '../storage/lookup.js'
+import { cachedEntry, entriesOf, memoizePerEntry } from '../storage/cache-lookup.js'
 import type { CacheReader } from '../storage/storage.js'
-import { type ClaimedAddresses, type CsrVerdict, isPendingServingCsr, reviewServingCsr } from './serving-request.js'
+import { type ClaimedAddresses, type CsrVerdict, isPendingServingCsr, reviewServingCsr } from './serving-csr-approval.js'
 import { isStandInTaintEnabled, needsStandInTaint, withStandInTaint } from './stand-in-taint.js'
 
 const csrPath = '/apis/certificates.k8s.io/v1/certificatesigningrequests'

@@ -19,7 +19,7 @@ import {
   unknownFieldText
 } from '../../object/index.js'
 import type { Decoder } from '../resources/schemas.js'
-import { bodyType, yamlType } from './negotiation.js'
+import { bodyType, yamlType } from './content-negotiation.js'
 import type { Query } from './request-info.js'
 import { parseYaml } from './yaml.js'
 

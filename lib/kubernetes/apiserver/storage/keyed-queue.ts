@@ -6,7 +6,7 @@
 
 import { ask, type DeferredReply, type Flow } from '../../../runtime/actor/index.js'
 import type { QueueTicket, ServerContext } from '../context/context.js'
-import { freshTimeoutMs } from './watch-cache/feed.js'
+import { freshTimeoutMs } from './watch-cache/reflector.js'
 
 const waitMsMax = 5_000
 

@@ -3,11 +3,11 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Pod, validateBinding, validateBoundAnnotations } from '../../kinds/index.js'
 import { type ApiObject, errors, type FieldError, formatTime } from '../../object/index.js'
-import type { HttpReply, ResourceCall } from '../request/call.js'
 import type { ExpectedType } from '../request/decoding.js'
-import { statusReply } from '../request/presentation.js'
-import { guaranteedUpdate, preconditionFailure } from '../verbs/change.js'
+import type { HttpReply, ResourceCall } from '../request/resource-call.js'
+import { statusReply } from '../request/serializer.js'
 import { admitSubresourceBody } from '../verbs/create.js'
+import { guaranteedUpdate, preconditionFailure } from '../verbs/guaranteed-update.js'
 import type { SubresourceRegistry } from './handlers.js'
 
 const expected: ExpectedType = { apiVersion: 'v1', kind: 'Binding', schemaName: 'io.k8s.api.core.v1.Binding' }

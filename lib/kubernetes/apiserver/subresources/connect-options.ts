@@ -4,9 +4,9 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiObject, errors, writeJson } from '../../object/index.js'
 import { decide } from '../authorization/authorizer.js'
-import type { ResourceCall } from '../request/call.js'
-import type { IncomingRequest } from '../request/incoming.js'
+import type { IncomingRequest } from '../request/incoming-request.js'
 import { parseTarget, queryFlag } from '../request/request-info.js'
+import type { ResourceCall } from '../request/resource-call.js'
 import type { Registry } from '../verbs/registry.js'
 
 type ConnectOptions = Record<string, unknown>

@@ -18,16 +18,16 @@ import {
   selectorOf,
   setCondition
 } from '../../object/index.js'
-import { trackFieldsOnUpdate } from '../apply/fields.js'
-import type { HttpReply, ResourceCall } from '../request/call.js'
+import { trackFieldsOnUpdate } from '../apply/field-ownership.js'
 import type { ExpectedType } from '../request/decoding.js'
-import { statusReply } from '../request/presentation.js'
+import type { HttpReply, ResourceCall } from '../request/resource-call.js'
+import { statusReply } from '../request/serializer.js'
 import { keyOf } from '../resources/catalogue.js'
-import { entriesOf } from '../storage/lookup.js'
-import { guaranteedUpdate, preconditionFailure, readEntry, type UpdateDecision } from '../verbs/change.js'
+import { entriesOf } from '../storage/cache-lookup.js'
 import { admitSubresourceBody } from '../verbs/create.js'
 import { validateDeleteOptions } from '../verbs/delete-options.js'
 import { removeAdmitted } from '../verbs/deletion.js'
+import { guaranteedUpdate, preconditionFailure, readEntry, type UpdateDecision } from '../verbs/guaranteed-update.js'
 import type { Registry } from '../verbs/registry.js'
 
 const expected: ExpectedType = {

@@ -3,11 +3,11 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { errors } from '../../object/index.js'
-import type { ResourceCall } from '../request/call.js'
-import type { IncomingRequest } from '../request/incoming.js'
+import type { IncomingRequest } from '../request/incoming-request.js'
+import type { ResourceCall } from '../request/resource-call.js'
 import type { Registry } from '../verbs/registry.js'
-import { awaitRevision } from '../verbs/revision.js'
-import { kubeletRouteOf, type RelayRoute } from './kubelets.js'
+import { awaitRevision } from '../verbs/resource-version.js'
+import { kubeletRouteOf, type RelayRoute } from './kubelet-connection.js'
 
 /** Matches a node name with an optional scheme and port, such as `worker-1` or `https:worker-1:10250`. */
 const nodeNamePattern = /^(?:https:)?([^:]+)(?::(\d*))?$/

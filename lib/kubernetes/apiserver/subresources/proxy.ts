@@ -11,13 +11,13 @@ import { decodeUtf8, joinHostPort, parseIp } from '../../../runtime/std/index.js
 import { type Node, nodeKind, type Pod } from '../../kinds/index.js'
 import { prefixOf } from '../../network/index.js'
 import { errors, type StatusError } from '../../object/index.js'
-import { getCachedCoreObject, parsePortNumber, pickServiceEndpoint } from '../remote/service-place.js'
-import type { HttpReply, ResourceCall } from '../request/call.js'
-import type { IncomingRequest } from '../request/incoming.js'
-import { entriesOf, memoizePerEntry } from '../storage/lookup.js'
+import { getCachedCoreObject, parsePortNumber, pickServiceEndpoint } from '../remote/service-endpoints.js'
+import type { IncomingRequest } from '../request/incoming-request.js'
+import type { HttpReply, ResourceCall } from '../request/resource-call.js'
+import { entriesOf, memoizePerEntry } from '../storage/cache-lookup.js'
 import type { Registry } from '../verbs/registry.js'
-import { awaitRevision } from '../verbs/revision.js'
-import { type RelayRoute, relayHeaders } from './kubelets.js'
+import { awaitRevision } from '../verbs/resource-version.js'
+import { type RelayRoute, relayHeaders } from './kubelet-connection.js'
 
 const responseBytesMax = 16 << 20
 const proxyUrlPattern = /^(\/api\/v1\/namespaces\/[^/]+\/(?:pods|services)\/[^/]+\/proxy)([^?]*)(\?.*)?$/s

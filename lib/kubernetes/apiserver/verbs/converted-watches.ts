@@ -3,11 +3,11 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { errors, StatusError } from '../../object/index.js'
-import type { EgressContext } from '../remote/call.js'
+import type { EgressContext } from '../remote/https-client.js'
 import { convertEntries } from '../request/conversion.js'
 import type { CacheEvent } from '../storage/watch-cache/watch-cache.js'
-import { sendToWatchers, type WatchBroadcaster, type WatcherGroup, type WatchOutput } from './broadcast.js'
-import { bookmarkEvent } from './watching.js'
+import { bookmarkEvent } from './watch.js'
+import { sendToWatchers, type WatchBroadcaster, type WatcherGroup, type WatchOutput } from './watch-broadcaster.js'
 
 export class ConvertedWatches {
   readonly #egress: EgressContext

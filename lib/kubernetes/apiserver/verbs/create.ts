@@ -5,18 +5,18 @@ import { beforeCreate, customResourceDefinitionKind, dropGatedFields, warningsOf
 import { type ApiObject, adaptLabelErrors, cloneJson, errors, type StatusError } from '../../object/index.js'
 import { dedupOwnerReferences } from '../admission/metadata.js'
 import type { Admission } from '../admission/plugin.js'
-import { trackFieldsOnCreate } from '../apply/fields.js'
+import { trackFieldsOnCreate } from '../apply/field-ownership.js'
 import { awaitCrdConditions } from '../crd/crd-reconciler.js'
-import { addWarnings, type HttpReply, type ResourceCall } from '../request/call.js'
 import { cacheConversion, toStorageVersion } from '../request/conversion.js'
 import { decodeObject, type ExpectedType, expectedTypeOf, fieldValidationOf, isDryRun } from '../request/decoding.js'
+import { addWarnings, type HttpReply, type ResourceCall } from '../request/resource-call.js'
 import { keyOf } from '../resources/catalogue.js'
 import { makeUid } from '../resources/uid.js'
 import { CacheEntry } from '../storage/watch-cache/entry.js'
-import { readEntry } from './change.js'
-import { entryReply } from './reading.js'
+import { entryReply } from './get-and-list.js'
+import { readEntry } from './guaranteed-update.js'
 import type { Registry } from './registry.js'
-import { notifyTxnRejected, shrinkIfTooLarge, writeObject } from './writing.js'
+import { notifyTxnRejected, shrinkIfTooLarge, writeObject } from './store-write.js'
 
 /** The number of attempts to generate a name that is not taken, as upstream. */
 const generatedNameTries = 8

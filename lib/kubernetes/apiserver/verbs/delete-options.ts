@@ -2,10 +2,10 @@
 // (endpoints/handlers/delete.go, ValidateDeleteOptions).
 
 import { type DeleteOptions, decodeErrorText, errors, type FieldError, field } from '../../object/index.js'
-import type { Scheme } from '../apply/versions.js'
-import { addWarnings, type ResourceCall } from '../request/call.js'
+import type { Scheme } from '../apply/cross-version-ownership.js'
 import { parseBody } from '../request/decoding.js'
 import { type Query, queryFlag } from '../request/request-info.js'
+import { addWarnings, type ResourceCall } from '../request/resource-call.js'
 import { queryInteger } from './list-options.js'
 
 const schemaName = 'io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions'

@@ -6,10 +6,10 @@
 
 import type { Flow, Sink } from '../../../runtime/actor/index.js'
 import type { WatchDescription } from '../context/context.js'
-import type { ResourceCall } from '../request/call.js'
-import type { ResponseSerializer } from '../request/presentation.js'
-import type { WatchBroadcaster, WatcherGroup, WatchListener } from './broadcast.js'
+import type { ResourceCall } from '../request/resource-call.js'
+import type { ResponseSerializer } from '../request/serializer.js'
 import type { Selection } from './selection.js'
+import type { WatchBroadcaster, WatcherGroup, WatchListener } from './watch-broadcaster.js'
 
 /** The transport that carries a watch's bytes to its client. */
 export interface WatchChannel {

@@ -29,8 +29,8 @@ import {
   withZeros,
   writeJson
 } from '../../object/index.js'
-import { trackFieldsOnUpdate } from '../apply/fields.js'
-import { addWarnings, type HttpReply, type ResourceCall } from '../request/call.js'
+import { trackFieldsOnUpdate } from '../apply/field-ownership.js'
+import { applyType, bodyType } from '../request/content-negotiation.js'
 import {
   checkIsKind,
   clearsManagedFields,
@@ -40,9 +40,9 @@ import {
   fieldValidationOf,
   isDryRun
 } from '../request/decoding.js'
-import { applyType, bodyType } from '../request/negotiation.js'
-import { guaranteedUpdate } from './change.js'
-import { entryReply } from './reading.js'
+import { addWarnings, type HttpReply, type ResourceCall } from '../request/resource-call.js'
+import { entryReply } from './get-and-list.js'
+import { guaranteedUpdate } from './guaranteed-update.js'
 import type { Registry } from './registry.js'
 import { checkNames, decideUpdate } from './update.js'
 

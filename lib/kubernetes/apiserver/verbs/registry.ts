@@ -1,10 +1,10 @@
 // The dependencies that verb handlers need to serve any stored resource (upstream's generic registry).
 
 import type { ParallelFlows } from '../../../runtime/actor/index.js'
-import type { AdmissionChain } from '../admission/admission.js'
-import type { Scheme } from '../apply/versions.js'
+import type { AdmissionChain } from '../admission/chain.js'
+import type { Scheme } from '../apply/cross-version-ownership.js'
 import type { AuthorizationContext } from '../authorization/authorizer.js'
-import type { NewerFeatureTracker } from '../resources/later-features.js'
+import type { NewerFeatureTracker } from '../resources/newer-feature-tracker.js'
 import type { Storage } from '../storage/storage.js'
 
 export interface Registry extends Storage, Scheme {

@@ -12,8 +12,8 @@ import {
   parseLabelSelector,
   type Selector
 } from '../../object/index.js'
-import type { ResourceCall } from '../request/call.js'
-import type { ResponseSerializer } from '../request/presentation.js'
+import type { ResourceCall } from '../request/resource-call.js'
+import type { ResponseSerializer } from '../request/serializer.js'
 import type { CacheEntry } from '../storage/watch-cache/entry.js'
 import type { IndexSpec } from '../storage/watch-cache/entry-index.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'

@@ -6,13 +6,13 @@
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { errors } from '../../object/index.js'
 import { decide } from '../authorization/authorizer.js'
-import type { HttpReply, ResourceCall } from '../request/call.js'
-import { statusReply } from '../request/presentation.js'
+import type { HttpReply, ResourceCall } from '../request/resource-call.js'
+import { statusReply } from '../request/serializer.js'
 import { keyOf } from '../resources/catalogue.js'
 import { formatStoreFailure } from '../storage/store-client.js'
-import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
+import { freshTimeoutMs } from '../storage/watch-cache/reflector.js'
 import type { Registry } from './registry.js'
-import { writeObject } from './writing.js'
+import { writeObject } from './store-write.js'
 
 const verb = 'unsafe-delete-ignore-read-errors'
 

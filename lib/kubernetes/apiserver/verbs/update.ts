@@ -24,14 +24,14 @@ import {
 } from '../../object/index.js'
 import { dedupOwnerReferences } from '../admission/metadata.js'
 import type { Admission } from '../admission/plugin.js'
-import { trackFieldsOnCreate, trackFieldsOnUpdate } from '../apply/fields.js'
+import { trackFieldsOnCreate, trackFieldsOnUpdate } from '../apply/field-ownership.js'
 import { decide, denialOf } from '../authorization/authorizer.js'
-import { addWarnings, type HttpReply, type ResourceCall } from '../request/call.js'
 import { decodeObject, expectedTypeOf, fieldValidationOf, isDryRun } from '../request/decoding.js'
+import { addWarnings, type HttpReply, type ResourceCall } from '../request/resource-call.js'
 import { keyOf } from '../resources/catalogue.js'
-import { type CurrentObject, guaranteedUpdate, type UpdateDecision } from './change.js'
 import { checkNamespace, createObject } from './create.js'
-import { entryReply } from './reading.js'
+import { entryReply } from './get-and-list.js'
+import { type CurrentObject, guaranteedUpdate, type UpdateDecision } from './guaranteed-update.js'
 import type { Registry } from './registry.js'
 
 export function* update(registry: Registry, call: ResourceCall): Flow<HttpReply> {

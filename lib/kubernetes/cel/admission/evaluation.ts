@@ -8,7 +8,7 @@ import type { CompiledExpression } from '../compile.js'
 import type { Authorizer } from '../library/authorization.js'
 import { evaluationCostMax } from '../limits.js'
 import { untypedJsonToValue } from '../schema/untyped.js'
-import { CostExceeded, CostMeter } from '../values/meter.js'
+import { CostExceeded, CostMeter } from '../values/cost-meter.js'
 import { ErrorValue, StructValue, type Value } from '../values/value.js'
 import type { AdmissionEnvironment } from './environment.js'
 

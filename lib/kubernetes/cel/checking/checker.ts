@@ -16,8 +16,8 @@ import {
   type Select
 } from '../syntax/expression.js'
 import { dottedName } from '../syntax/parser.js'
-import type { SourceError } from '../syntax/source.js'
-import { typeOf } from '../values/kind.js'
+import type { SourceError } from '../syntax/source-errors.js'
+import { typeOf } from '../values/runtime-typing.js'
 import { TypeValue } from '../values/value.js'
 import {
   formatArguments,

@@ -2,10 +2,10 @@
 // durations, timestamps and regular expressions (cel-go, cel/validator.go).
 
 import { parseGoDuration } from '../../../runtime/std/index.js'
-import { compilePattern } from '../library/patterns.js'
-import { parseTimestamp } from '../library/time-text.js'
+import { compilePattern } from '../library/regex.js'
+import { parseTimestamp } from '../library/time-format.js'
 import type { Call, Expression } from '../syntax/expression.js'
-import type { SourceError } from '../syntax/source.js'
+import type { SourceError } from '../syntax/source-errors.js'
 import type { CheckedExpression } from './checker.js'
 import { formatType, isSameType, type Type, unwrapOptional } from './typing.js'
 

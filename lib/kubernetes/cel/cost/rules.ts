@@ -5,8 +5,8 @@
 // pkg/cel/library/cost.go; cel-go, checker/cost.go and interpreter/runtimecost.go).
 
 import type { Type } from '../checking/typing.js'
-import { NamedFormat } from '../library/formats.js'
 import type { Overload } from '../library/index.js'
+import { NamedFormat } from '../library/named-formats.js'
 import type { Expression } from '../syntax/expression.js'
 import { List, MapValue, OpaqueValue, Optional, StructValue, type Value } from '../values/value.js'
 import { add, exactly, multiply, type Range, scale, unbounded, unboundedRange } from './range.js'

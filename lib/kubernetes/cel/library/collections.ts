@@ -2,7 +2,7 @@
 // pkg/cel/library/lists.go; cel-go, ext/sets.go).
 
 import { compare, equals } from '../values/comparison.js'
-import type { CostMeter } from '../values/meter.js'
+import type { CostMeter } from '../values/cost-meter.js'
 import {
   Duration,
   ErrorValue,

@@ -1,12 +1,12 @@
 // The CEL type conversion functions. A value that cannot be converted causes an evaluation error, not a compilation error.
 
 import { parseGoDuration } from '../../../runtime/std/index.js'
-import { typeOf } from '../values/kind.js'
+import { typeOf } from '../values/runtime-typing.js'
 import { type Duration, ErrorValue, type Timestamp, TypeValue, Uint, type Value } from '../values/value.js'
 import { formatDouble, parseDouble, parseInteger } from './numbers.js'
 import { checkedDuration, checkedInt, checkedTimestamp, checkedUint } from './operators.js'
 import type { FunctionLibrary } from './signature.js'
-import { formatDuration, formatTimestamp, nanosPerSecond, parseTimestamp } from './time-text.js'
+import { formatDuration, formatTimestamp, nanosPerSecond, parseTimestamp } from './time-format.js'
 
 const identity = <T extends Value>(value: T): T => value
 const conversionError = (from: string, to: string): ErrorValue => new ErrorValue(`type conversion error from '${from}' to '${to}'`)

@@ -1,22 +1,22 @@
 // The registry of all functions that a CEL expression may call (apiserver, pkg/cel/environment/base.go).
 
 import type { Gates } from '../../gates/index.js'
-import { ipCidrLibrary } from './addresses.js'
 import { authorizationLibrary } from './authorization.js'
 import { collectionsLibrary } from './collections.js'
 import { conversionsLibrary } from './conversions.js'
-import { namedFormatsLibrary } from './formats.js'
+import { ipCidrLibrary } from './ip-cidr.js'
+import { jsonPatchLibrary } from './json-patch.js'
 import { listsLibrary } from './lists.js'
+import { namedFormatsLibrary } from './named-formats.js'
 import { operatorsLibrary } from './operators.js'
 import { optionalsLibrary } from './optionals.js'
-import { jsonPatchLibrary } from './patches.js'
-import { regexLibrary } from './patterns.js'
 import { quantitiesLibrary } from './quantities.js'
+import { regexLibrary } from './regex.js'
+import { semverLibrary } from './semver.js'
 import { type FunctionLibrary, type Overload, parseSignature } from './signature.js'
 import { stringsLibrary } from './strings.js'
-import { timeLibrary } from './times.js'
+import { timeLibrary } from './time-accessors.js'
 import { urlLibrary } from './urls.js'
-import { semverLibrary } from './versions.js'
 
 const libraries: readonly FunctionLibrary[] = [
   operatorsLibrary,

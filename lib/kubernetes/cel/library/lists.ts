@@ -1,8 +1,8 @@
 // The CEL functions that sort, slice and flatten lists. New expressions may use them since Kubernetes 1.35 (cel-go, ext/lists.go).
 
 import { compare, equals } from '../values/comparison.js'
-import { typeOf } from '../values/kind.js'
-import type { CostMeter } from '../values/meter.js'
+import type { CostMeter } from '../values/cost-meter.js'
+import { typeOf } from '../values/runtime-typing.js'
 import { ErrorValue, List, type Value } from '../values/value.js'
 import { comparableTypes, overloadsForTypes } from './collections.js'
 import type { FunctionLibrary } from './signature.js'

@@ -3,7 +3,7 @@
 
 import { concatBytes } from '../../../runtime/std/index.js'
 import { compare, equals } from '../values/comparison.js'
-import type { CostMeter } from '../values/meter.js'
+import type { CostMeter } from '../values/cost-meter.js'
 import {
   Duration,
   ErrorValue,

@@ -2,7 +2,7 @@
 // function, or `string.(string) -> bool` for a member function. A single capital letter is a type variable.
 
 import { listOf, mapOf, opaqueType, optionalOf, type Type, typeOfType, types, typeVariable } from '../checking/typing.js'
-import type { CostMeter } from '../values/meter.js'
+import type { CostMeter } from '../values/cost-meter.js'
 import type { Value } from '../values/value.js'
 
 /** An implementation receives the arguments that its signature declares, followed by a `CostMeter`. */

@@ -1,10 +1,10 @@
 // The string functions of cel-go's standard library and string extension (ext/strings.go, version 2). Positions count
 // code points, not UTF-16 code units.
 
-import type { CostMeter } from '../values/meter.js'
+import type { CostMeter } from '../values/cost-meter.js'
 import { ErrorValue, List, type Value } from '../values/value.js'
-import { formatString } from './format-text.js'
 import type { FunctionLibrary } from './signature.js'
+import { formatString } from './string-format.js'
 
 const outOfRange = (at: bigint): ErrorValue => new ErrorValue(`index out of range: ${at}`)
 

@@ -6,7 +6,7 @@
 
 import { listOf, mapOf, type Type, types } from '../checking/typing.js'
 import { itemSchemaOf, mapValueSchemaOf, type RuleSchema, withTypeAndObjectMeta } from './json-schema.js'
-import { escapeName, isReserved } from './names.js'
+import { escapeName, isReserved } from './name-escaping.js'
 
 /** The request size limit also bounds every value that has no limit of its own. */
 export const requestBytesMax = 3 * 1024 * 1024

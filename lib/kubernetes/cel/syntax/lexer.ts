@@ -1,6 +1,6 @@
 // Splits an expression into the tokens of CEL's grammar (cel-go, parser/gen/CEL.g4).
 
-import { CelSyntaxError } from './source.js'
+import { CelSyntaxError } from './source-errors.js'
 
 export type TokenKind = 'int' | 'uint' | 'float' | 'string' | 'bytes' | 'name' | 'quoted name' | 'symbol' | 'end'
 

@@ -3,7 +3,7 @@
 
 import type { Feature } from '../../gates/index.js'
 import { accumulatorName, type Binding, type Comprehension, type Expression, type Identifier } from './expression.js'
-import { CelSyntaxError } from './source.js'
+import { CelSyntaxError } from './source-errors.js'
 
 export interface Macro {
   readonly name: string

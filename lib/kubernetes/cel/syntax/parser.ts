@@ -6,7 +6,7 @@ import { Uint } from '../values/value.js'
 import type { Call, Expression, Literal } from './expression.js'
 import { decodeBytesLiteral, decodeStringLiteral, type Token, tokenize } from './lexer.js'
 import { bind, type Macro, macros } from './macros.js'
-import { CelSyntaxError } from './source.js'
+import { CelSyntaxError } from './source-errors.js'
 
 /** These limits are cel-go's defaults. */
 export const sourceCharactersMax = 100_000

@@ -1,7 +1,7 @@
 // Implements equality and ordering of CEL values. Numbers of different types are compared by their numeric value.
 
 import { isSameType } from '../checking/typing.js'
-import type { CostMeter } from './meter.js'
+import type { CostMeter } from './cost-meter.js'
 import {
   Duration,
   ErrorValue,

@@ -4,9 +4,9 @@
 import { encodeBase64 } from '../../../runtime/std/index.js'
 import { narrowInt64 } from '../../object/index.js'
 import type { Type } from '../checking/typing.js'
-import { formatDuration, formatTimestamp } from '../library/time-text.js'
+import { formatDuration, formatTimestamp } from '../library/time-format.js'
 import { equals } from './comparison.js'
-import type { CostMeter } from './meter.js'
+import type { CostMeter } from './cost-meter.js'
 import { Duration, ErrorValue, List, MapValue, Optional, StructValue, Timestamp, Uint, type Value } from './value.js'
 
 export class MessageValue extends StructValue {

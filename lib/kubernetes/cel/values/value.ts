@@ -3,7 +3,7 @@
 // An int is a bigint and a double is a number, so that the two are never confused.
 
 import type { Type } from '../checking/typing.js'
-import type { CostMeter } from './meter.js'
+import type { CostMeter } from './cost-meter.js'
 
 export type Value =
   | null

@@ -1,5 +1,5 @@
 // The HorizontalPodAutoscaler controller sets the replica count of a scalable resource from its metrics, every 15
-// seconds of cluster time. This file makes the API calls. The calculations are in `usage.ts` and `pace.ts`.
+// seconds of cluster time. This file makes the API calls. The calculations are in `replica-calculator.ts` and `scaling-behavior.ts`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type EventRecorder, indexers, type Resource, resources } from '../../client/index.js'
@@ -18,10 +18,10 @@ import {
   setCondition
 } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
-import { formatMetricFailure, metricFailureReason } from './metric-words.js'
+import { formatMetricFailure, metricFailureReason } from './metric-messages.js'
 import { computeReplicasForMetric, type MetricContext } from './metrics.js'
-import { emptyScalingHistory, normalizeDesiredReplicas, recordScaleEvent, type ScalingHistory } from './pace.js'
-import { MetricError, type Tolerance } from './usage.js'
+import { MetricError, type Tolerance } from './replica-calculator.js'
+import { emptyScalingHistory, normalizeDesiredReplicas, recordScaleEvent, type ScalingHistory } from './scaling-behavior.js'
 
 export const autoscalerController: ControllerDefinition = {
   name: 'horizontal-pod-autoscaler',

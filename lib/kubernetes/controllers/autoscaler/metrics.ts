@@ -19,7 +19,7 @@ import {
   quantity,
   selectorOf
 } from '../../object/index.js'
-import { formatExternalMetricName } from './metric-words.js'
+import { formatExternalMetricName } from './metric-messages.js'
 import {
   calculatePodRequests,
   MetricError,
@@ -30,7 +30,7 @@ import {
   replicasForUtilization,
   type SamplesByPod,
   type Tolerance
-} from './usage.js'
+} from './replica-calculator.js'
 
 export interface MetricContext {
   readonly autoscaler: HorizontalPodAutoscaler

@@ -14,7 +14,7 @@ import {
   templatesEqual
 } from '../../object/index.js'
 import type { ControllerScope, ReconcileResult } from '../controller.js'
-import { planAdoption } from '../pods/claim.js'
+import { planAdoption } from '../pods/adoption.js'
 import { isMarkedEquivalent, markIfLegacyEquivalent } from '../pods/legacy-template.js'
 import { byCreation } from '../pods/pod-state.js'
 import { hashLabel, sameTemplate, templateHash, withoutHashLabel } from '../pods/template-hash.js'

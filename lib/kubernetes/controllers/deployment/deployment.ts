@@ -5,7 +5,7 @@ import { type Informer, indexers, resources } from '../../client/index.js'
 import type { Deployment, Pod, ReplicaSet } from '../../kinds/index.js'
 import { controllerOf, isBeingDeleted, matchesLabels, objectKey, selectorOf } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
-import { applyAdoptionPlan, planAdoption } from '../pods/claim.js'
+import { applyAdoptionPlan, planAdoption } from '../pods/adoption.js'
 import { Rollout } from './deployment-rollout.js'
 
 export const deploymentController: ControllerDefinition = {

@@ -7,7 +7,7 @@ import { DevicePools, evictionTimeMs, isReservedFor, podClaimsOf, resolvePodClai
 import type { AllocatedDevice, DeviceTaintRule, Pod, ResourceClaim, ResourceSlice } from '../../kinds/index.js'
 import { findCondition, formatTime, objectKey, parseTime } from '../../object/index.js'
 import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
-import { buildEvictionCondition, evictionInProgress } from './rule-condition.js'
+import { buildEvictionCondition, evictionInProgress } from './taint-rule-condition.js'
 
 export const deviceTaintEvictionController: ControllerDefinition = {
   name: 'device-taint-eviction-controller',

@@ -10,6 +10,7 @@ import { indexers, isNamespaceTerminating, resources } from '../../client/index.
 import type { Endpoint, EndpointSlice, Endpoints, Pod, Service } from '../../kinds/index.js'
 import { controllerReference, isBeingDeleted, matchesLabels, objectKey, sameMap, selectorOfMap, semanticEqual } from '../../object/index.js'
 import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
+import { isManagedByApiServer } from './built-in-services.js'
 import {
   type AddressType,
   addressTypesOf,
@@ -23,7 +24,6 @@ import {
   sliceManager
 } from './endpoint-plan.js'
 import { endpointSubsets, endpointsManagedByLabel, endpointsManager, overCapacityAnnotation } from './endpoint-subsets.js'
-import { isManagedByApiServer } from './own-services.js'
 import { indexSliceByService, removeSlices, type SliceMetadata, serviceKeyOf, writeSlices } from './slice-writer.js'
 import { TriggerTimeTracker, withTriggerTime } from './trigger-times.js'
 import { assignZones, cpuSharesByZone, wantsZoneHints } from './zone-hints.js'

@@ -6,8 +6,16 @@ import { type Condition, findCondition, formatTime, parseTime } from '../../obje
 import { jobDeletionOrder } from '../pods/pod-state.js'
 import { indexCount, missingIndexes, unionIndexSets } from './index-set.js'
 import { type BackoffRecord, podFinishTimeMs, remainingBackoffMs } from './job-back-off.js'
-import { completionIndexOf, hasFailed, isSuspended, type JobSnapshot, podIndexes, priorFailuresOf, replacesOnlyFailed } from './job-look.js'
 import { matchPodFailurePolicy, matchSuccessPolicy } from './job-policies.js'
+import {
+  completionIndexOf,
+  hasFailed,
+  isSuspended,
+  type JobSnapshot,
+  podIndexes,
+  priorFailuresOf,
+  replacesOnlyFailed
+} from './job-snapshot.js'
 
 export const jobCondition = (type: string, reason: string, message: string, nowMs: number): Condition => {
   const now = formatTime(nowMs)

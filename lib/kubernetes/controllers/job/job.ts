@@ -1,5 +1,5 @@
 // The Job controller runs pods until enough have succeeded or too many have failed. This file makes the API calls. The
-// decisions are in `job-look.ts`, `job-plan.ts` and `job-count.ts`.
+// decisions are in `job-snapshot.ts`, `job-plan.ts` and `job-tracking.ts`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type EventRecorder, indexers, resources } from '../../client/index.js'
@@ -16,12 +16,13 @@ import {
   semanticEqual
 } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
-import { applyAdoptionPlan, planAdoption } from '../pods/claim.js'
+import { applyAdoptionPlan, planAdoption } from '../pods/adoption.js'
 import { OwnedPods } from '../pods/owned-pods.js'
 import { PodControl, type PodControlFailure } from '../pods/pod-control.js'
 import { isPodReady } from '../pods/pod-state.js'
 import { type BackoffRecord, updateBackoffRecord } from './job-back-off.js'
-import { countReleasedPods, finishJob, recordFinishedPods } from './job-count.js'
+import { activeDeadlineAtMs, evaluateFinishedCondition, isComplete, jobCondition, planPods } from './job-plan.js'
+import { buildJobPod } from './job-pod.js'
 import {
   buildJobSnapshot,
   hasTrackingFinalizer,
@@ -30,9 +31,8 @@ import {
   type JobSnapshot,
   trackingFinalizer,
   uidOf
-} from './job-look.js'
-import { activeDeadlineAtMs, evaluateFinishedCondition, isComplete, jobCondition, planPods } from './job-plan.js'
-import { buildJobPod } from './job-pod.js'
+} from './job-snapshot.js'
+import { countReleasedPods, finishJob, recordFinishedPods } from './job-tracking.js'
 
 export const jobController: ControllerDefinition = {
   name: 'job-controller',

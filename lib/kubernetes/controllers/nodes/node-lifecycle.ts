@@ -23,7 +23,7 @@ import {
   unreachableTaint,
   zoneOf
 } from './node-health.js'
-import { startNodeIpam } from './node-ranges.js'
+import { startNodeIpam } from './node-ipam.js'
 import { startTtlController } from './node-ttl.js'
 import { TaintEvictionController } from './taint-eviction.js'
 

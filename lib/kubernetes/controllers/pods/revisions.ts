@@ -22,7 +22,7 @@ import {
   withSortedKeys
 } from '../../object/index.js'
 import type { ControllerScope } from '../controller.js'
-import { applyAdoptionPlan, planAdoption } from './claim.js'
+import { applyAdoptionPlan, planAdoption } from './adoption.js'
 import { isMarkedEquivalent, markIfLegacyEquivalent } from './legacy-template.js'
 import { byCreation } from './pod-state.js'
 import { templateHash } from './template-hash.js'

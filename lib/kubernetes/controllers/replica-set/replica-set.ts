@@ -7,11 +7,11 @@ import { indexers, type Resource, resources } from '../../client/index.js'
 import type { Pod, ReplicaSet, ReplicationController } from '../../kinds/index.js'
 import { type ApiObject, controllerOf, formatTime, isBeingDeleted, objectKey, semanticEqual } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
-import { applyAdoptionPlan, planAdoption } from '../pods/claim.js'
+import { applyAdoptionPlan, planAdoption } from '../pods/adoption.js'
 import { OwnedPods } from '../pods/owned-pods.js'
 import { PodControl, type PodControlFailure, podFromTemplate } from '../pods/pod-control.js'
 import { isPodActive } from '../pods/pod-state.js'
-import { PodCounter, type PodCounts } from './pod-tally.js'
+import { PodCounter, type PodCounts } from './pod-counter.js'
 import { podsToCreate, podsToRemove, replicaSetStatus, selectsPod } from './replica-set-plan.js'
 
 export const replicaSetController: ControllerDefinition = {

@@ -12,7 +12,7 @@ import { type ApiObject, addQuantities, canonicalQuantity, formatQuantity, quant
 import { isCountedOnly, kindForQuotaResource, matchesQuotaScopes, type Usage, usageOf } from '../../usage/index.js'
 import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
 import { discover, isGroupIncomplete } from '../discovery.js'
-import { ExtendedResourceClaims } from './extended-claims.js'
+import { ExtendedResourceClaims } from './extended-resource-claims.js'
 
 export const resourceQuotaController: ControllerDefinition = {
   name: 'resourcequota-controller',

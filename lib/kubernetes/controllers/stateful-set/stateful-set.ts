@@ -6,7 +6,7 @@ import { type ApiResult, type EventRecorder, indexers, isConflict, isNamespaceTe
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../kinds/index.js'
 import { isBeingDeleted, matchesLabels, objectKey, selectorOf, semanticEqual } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
-import { applyAdoptionPlan, planAdoption } from '../pods/claim.js'
+import { applyAdoptionPlan, planAdoption } from '../pods/adoption.js'
 import { OwnedPods } from '../pods/owned-pods.js'
 import { type NewPod, slowStartBatchSizes } from '../pods/pod-control.js'
 import { nextAvailableMs } from '../pods/pod-state.js'

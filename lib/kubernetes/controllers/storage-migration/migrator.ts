@@ -22,7 +22,7 @@ import type { StorageVersionMigration as Migration } from '../../kinds/index.js'
 import { type Condition, isConditionTrue, type ObjectMeta, parseTime, setCondition } from '../../object/index.js'
 import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
 import { discover, isGroupIncomplete } from '../discovery.js'
-import { updateCrdMigrationStatus } from './definition-status.js'
+import { updateCrdMigrationStatus } from './crd-status.js'
 
 const controllerName = 'storage-version-migrator-controller'
 const neededVerbs = ['update', 'patch', 'list']

@@ -3,7 +3,7 @@
 
 import { AdmissionEnvironment } from '../../cel/index.js'
 import { type LabelSelector, type NameCheck, pathSegmentErrors, qualifiedNameErrors } from '../../object/index.js'
-import type { FieldValidator } from '../faults.js'
+import type { FieldValidator } from '../field-validator.js'
 
 export interface RuleWithOperations {
   apiGroups?: string[]

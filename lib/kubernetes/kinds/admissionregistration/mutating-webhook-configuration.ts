@@ -1,7 +1,7 @@
 // Defines the MutatingWebhookConfiguration kind, which registers webhooks that may change an object before it is stored.
 
 import { names } from '../../names/index.js'
-import { defineKind } from '../definition.js'
+import { defineKind } from '../define-kind.js'
 import type { Kind } from '../kind.js'
 import { type Webhook, type WebhookConfiguration, webhookConfiguration } from './webhooks.js'
 

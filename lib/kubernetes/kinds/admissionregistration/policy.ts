@@ -12,8 +12,8 @@ import {
   nameColumn,
   type TableColumn
 } from '../../object/index.js'
-import { type KindDefinition, specChanged } from '../definition.js'
-import type { FieldValidator } from '../faults.js'
+import { type KindDefinition, specChanged } from '../define-kind.js'
+import type { FieldValidator } from '../field-validator.js'
 import { checkMatch, checkMatchConditions, defaultMatch, failurePolicies, type MatchCondition, type MatchResources } from './match-rules.js'
 import { staticNameChecks } from './static-names.js'
 

@@ -15,8 +15,8 @@ import {
   portNumberErrors,
   semanticEqual
 } from '../../object/index.js'
-import type { KindDefinition } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import type { KindDefinition } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import {
   checkMatchConditions,
   checkRule,

@@ -3,7 +3,7 @@
 // functions are pure.
 
 import { type Condition, deepEqual, field, findCondition } from '../../object/index.js'
-import { type CrdNames, type CrdStatus, type CustomResourceDefinition, hasInvalidCaBundle, withCondition } from './definition.js'
+import { type CrdNames, type CrdStatus, type CustomResourceDefinition, hasInvalidCaBundle, withCondition } from './crd-model.js'
 
 /**
  * Returns the updated status, or the same object if nothing changes. `others` holds the accepted names of the other

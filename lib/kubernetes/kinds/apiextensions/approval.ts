@@ -3,7 +3,7 @@
 // are pure.
 
 import { type Condition, type FieldError, field, findCondition } from '../../object/index.js'
-import { type CrdStatus, type CustomResourceDefinition, withCondition } from './definition.js'
+import { type CrdStatus, type CustomResourceDefinition, withCondition } from './crd-model.js'
 
 const annotation = 'api-approved.kubernetes.io'
 const seeAlso = 'see https://github.com/kubernetes/enhancements/pull/1111'

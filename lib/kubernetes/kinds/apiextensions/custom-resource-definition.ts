@@ -2,18 +2,11 @@
 
 import { names } from '../../names/index.js'
 import { column, createdColumn, formatTime, nameColumn, subdomainName, wideColumn } from '../../object/index.js'
-import { defineKind, specAndMetadataFields, specChanged, statusSubresource } from '../definition.js'
+import { defineKind, specAndMetadataFields, specChanged, statusSubresource } from '../define-kind.js'
 import type { Kind } from '../kind.js'
-import {
-  type CrdSpec,
-  type CrdStatus,
-  type CustomResourceDefinition,
-  cleanupFinalizer,
-  isEstablished,
-  withCondition
-} from './definition.js'
-import { validateCrd, validateCrdStatus, validateCrdUpdate } from './definition-rules.js'
-import { crdWarnings } from './definition-warnings.js'
+import { type CrdSpec, type CrdStatus, type CustomResourceDefinition, cleanupFinalizer, isEstablished, withCondition } from './crd-model.js'
+import { validateCrd, validateCrdStatus, validateCrdUpdate } from './crd-validation.js'
+import { crdWarnings } from './crd-warnings.js'
 
 const fullTable: Pick<Kind<CustomResourceDefinition>, 'columns' | 'cells'> = {
   columns: [

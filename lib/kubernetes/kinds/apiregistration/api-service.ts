@@ -18,8 +18,8 @@ import {
   validateNames
 } from '../../object/index.js'
 import { conditionStates } from '../conditions.js'
-import { defineKind, keepAllButStatus, keepMetadata, keepStatus, specAndMetadataFields, statusSubresource } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind, keepAllButStatus, keepMetadata, keepStatus, specAndMetadataFields, statusSubresource } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 
 export interface ApiService extends ApiObject {

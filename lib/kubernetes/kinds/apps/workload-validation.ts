@@ -15,7 +15,7 @@ import {
 } from '../../object/index.js'
 import type { PodTemplateSpec } from '../core/pod-spec.js'
 import { checkPodTemplate } from '../core/pod-validation.js'
-import { FieldValidator, sortedByKey } from '../faults.js'
+import { FieldValidator, sortedByKey } from '../field-validator.js'
 import type { ScaleMapping } from '../kind.js'
 
 /** Deployments use the rules and error messages of ReplicaSets. */

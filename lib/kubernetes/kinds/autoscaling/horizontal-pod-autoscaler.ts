@@ -13,11 +13,11 @@ import {
   type LabelSelector,
   nameColumn
 } from '../../object/index.js'
-import { defineKind, keepStatus, specChanged, statusSubresource } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind, keepStatus, specChanged, statusSubresource } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
-import { checkBehavior, checkMetrics, checkScaleTarget } from './autoscaler-rules.js'
-import { formatMetrics } from './metric-text.js'
+import { checkBehavior, checkMetrics, checkScaleTarget } from './autoscaler-validation.js'
+import { formatMetrics } from './metric-format.js'
 
 export interface HorizontalPodAutoscaler extends ApiObject {
   spec: HorizontalPodAutoscalerSpec

@@ -18,12 +18,12 @@ import {
 } from '../../object/index.js'
 import { containerCells, containerColumns } from '../apps/workload-validation.js'
 import { warnOfPodNames } from '../core/pod-warnings.js'
-import { defineKind, specChanged, statusSubresource } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind, specChanged, statusSubresource } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { WarningCollector } from '../warnings.js'
 import { defaultJobTemplate, type JobSpec, warnOfJobSpec } from './job.js'
-import { checkJobSpec } from './job-rules.js'
+import { checkJobSpec } from './job-spec-validation.js'
 import { validateSchedule } from './schedule.js'
 
 export interface CronJob extends ApiObject {

@@ -28,13 +28,13 @@ import { containerCells, containerColumns } from '../apps/workload-validation.js
 import { defaultPodTemplate } from '../core/pod-defaults.js'
 import type { PodTemplateSpec } from '../core/pod-spec.js'
 import { warnOfPodNames, warnOfTemplate } from '../core/pod-warnings.js'
-import { defineKind, resetStatus, specChanged, statusSubresource } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind, resetStatus, specChanged, statusSubresource } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable, int32Max } from '../validation.js'
 import { WarningCollector } from '../warnings.js'
-import { checkJobSpec, indexedMode } from './job-rules.js'
-import { validateJobStatus } from './job-status.js'
+import { checkJobSpec, indexedMode } from './job-spec-validation.js'
+import { validateJobStatus } from './job-status-validation.js'
 
 export interface Job extends ApiObject {
   spec: JobSpec

@@ -15,10 +15,10 @@ import {
   semanticEqual
 } from '../../object/index.js'
 import { conditionStates } from '../conditions.js'
-import { defineKind, keepAllButStatus, statusSubresource } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind, keepAllButStatus, statusSubresource } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
-import { parseCertificateRequest, pemBlocks } from './request.js'
+import { parseCertificateRequest, pemBlocks } from './pkcs10.js'
 import { checkSignerName } from './signer.js'
 
 export interface CertificateSigningRequest extends ApiObject {

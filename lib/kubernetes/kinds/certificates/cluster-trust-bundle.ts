@@ -3,12 +3,12 @@
 import { addToMultimap, type PemBlock, readPem } from '../../../runtime/std/index.js'
 import { names } from '../../names/index.js'
 import { type ApiObject, byteLength, column, type FieldError, nameColumn, validateNames } from '../../object/index.js'
-import { defineKind } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { validateImmutable } from '../validation.js'
-import { parseCertificate } from './certificate.js'
 import { checkSignerName, validateBundleName } from './signer.js'
+import { parseCertificate } from './x509.js'
 
 export interface ClusterTrustBundle extends ApiObject {
   spec: { signerName?: string; trustBundle?: string }

@@ -2,11 +2,11 @@
 
 import { decodeBase64, equalBytes, readPem } from '../../../runtime/std/index.js'
 import { byteLength, type FieldError, parseTime } from '../../object/index.js'
-import { FieldValidator } from '../faults.js'
-import { type ParsedCertificate, parseCertificate } from './certificate.js'
+import { FieldValidator } from '../field-validator.js'
+import { requestedKey } from './pkcs10.js'
 import type { PodCertificateRequest } from './pod-certificate-request.js'
-import { requestedKey } from './request.js'
 import { lifetimeSecondsMin } from './signer.js'
+import { type ParsedCertificate, parseCertificate } from './x509.js'
 
 const chainField = 'certificateChain'
 const chainBytesMax = 100 * 1024

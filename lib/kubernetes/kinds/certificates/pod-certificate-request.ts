@@ -18,11 +18,11 @@ import {
   semanticEqual
 } from '../../object/index.js'
 import { checkConditions } from '../conditions.js'
-import { defineKind, keepSpecAndMetadata, specAndMetadataFields, statusSubresource } from '../definition.js'
-import { FieldValidator, sortedByKey } from '../faults.js'
+import { defineKind, keepSpecAndMetadata, specAndMetadataFields, statusSubresource } from '../define-kind.js'
+import { FieldValidator, sortedByKey } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { base64Bytes, validateImmutable } from '../validation.js'
-import { derChildren, requestedKey } from './request.js'
+import { derChildren, requestedKey } from './pkcs10.js'
 import { checkSignerName, checkUserAnnotations, lifetimeSecondsMaxOf, lifetimeSecondsMin } from './signer.js'
 
 export interface PodCertificateRequest extends ApiObject {

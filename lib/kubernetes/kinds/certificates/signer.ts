@@ -8,7 +8,7 @@ import {
   qualifiedNameErrors,
   subdomainName
 } from '../../object/index.js'
-import type { FieldValidator } from '../faults.js'
+import type { FieldValidator } from '../field-validator.js'
 
 const domainBytesMax = 253
 const signerBytesMax = 571

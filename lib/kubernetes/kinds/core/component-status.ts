@@ -3,7 +3,7 @@
 
 import { names } from '../../names/index.js'
 import { type ApiObject, column, nameColumn } from '../../object/index.js'
-import { defineKind } from '../definition.js'
+import { defineKind } from '../define-kind.js'
 import type { Kind } from '../kind.js'
 
 export interface ComponentStatus extends ApiObject {

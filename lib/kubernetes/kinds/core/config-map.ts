@@ -12,8 +12,8 @@ import {
   type FieldError,
   nameColumn
 } from '../../object/index.js'
-import { defineKind } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { base64Bytes } from '../validation.js'
 

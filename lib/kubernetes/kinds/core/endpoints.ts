@@ -15,8 +15,8 @@ import {
   type ObjectReference,
   qualifiedNameErrors
 } from '../../object/index.js'
-import { defineKind } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkIP, checkNonSpecialIP, checkPort, protocols } from '../validation.js'
 import { WarningCollector } from '../warnings.js'

@@ -15,8 +15,8 @@ import {
   type TableColumn,
   wideColumn
 } from '../../object/index.js'
-import { defineKind } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 
 export interface Event extends ApiObject {

@@ -13,12 +13,12 @@ import {
   type Quantity,
   qualifiedNameErrors
 } from '../../object/index.js'
-import { defineKind } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { roundResources } from './pod-defaults.js'
-import { canOvercommit, checkContainerResourceName, checkResourceName } from './pod-rules/resources.js'
 import type { ResourceList } from './pod-spec.js'
+import { canOvercommit, checkContainerResourceName, checkResourceName } from './pod-spec-validation/resources.js'
 
 export interface LimitRange extends ApiObject {
   spec: { limits?: LimitRangeItem[] }

@@ -2,8 +2,8 @@
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, type Condition, column, labelName, nameColumn, qualifiedNameErrors } from '../../object/index.js'
-import { defineKind, keepStatus, statusSubresource } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind, keepStatus, statusSubresource } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 
 export interface Namespace extends ApiObject {

@@ -20,14 +20,14 @@ import {
   qualifiedNameErrors,
   wideColumn
 } from '../../object/index.js'
-import { defineKind, keepAllButStatus, statusSubresource } from '../definition.js'
-import { FieldValidator, nonNegativeMessage } from '../faults.js'
+import { defineKind, keepAllButStatus, statusSubresource } from '../define-kind.js'
+import { FieldValidator, nonNegativeMessage } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkCidr, checkFamilies } from '../validation.js'
 import { WarningCollector } from '../warnings.js'
 import { roundResources } from './pod-defaults.js'
-import { taintEffects } from './pod-rules/scheduling.js'
 import type { ResourceList } from './pod-spec.js'
+import { taintEffects } from './pod-spec-validation/scheduling.js'
 
 export interface Node extends ApiObject {
   spec?: NodeSpec

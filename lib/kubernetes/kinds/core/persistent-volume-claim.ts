@@ -18,15 +18,15 @@ import {
   semanticEqual,
   wideColumn
 } from '../../object/index.js'
-import { defineKind, statusSubresource } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind, statusSubresource } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
 import { WarningCollector } from '../warnings.js'
 import { roundResources } from './pod-defaults.js'
-import { checkClaimSpec, type DataSource } from './pod-rules/claims.js'
-import { isNativeResource } from './pod-rules/resources.js'
 import type { ResourceList, ResourceRequirements } from './pod-spec.js'
+import { checkClaimSpec, type DataSource } from './pod-spec-validation/claims.js'
+import { isNativeResource } from './pod-spec-validation/resources.js'
 import { warnOfFractionalBytes } from './pod-warnings.js'
 
 export interface PersistentVolumeClaim extends ApiObject {

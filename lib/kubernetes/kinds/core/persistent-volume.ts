@@ -14,13 +14,13 @@ import {
   semanticEqual,
   wideColumn
 } from '../../object/index.js'
-import { defineKind, keepAllButStatus, statusSubresource } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind, keepAllButStatus, statusSubresource } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
 import { WarningCollector } from '../warnings.js'
 import { formatAccessModes, storageClassNameOf, warnOfClassAnnotation } from './persistent-volume-claim.js'
-import { checkVolumeSpec, sourceNames } from './persistent-volume-rules.js'
+import { checkVolumeSpec, sourceNames } from './persistent-volume-validation.js'
 import { defaultSources, roundResources } from './pod-defaults.js'
 import type { NodeSelectorTerm, ResourceList } from './pod-spec.js'
 import { warnOfTerm } from './pod-warnings.js'

@@ -3,8 +3,8 @@
 
 import { getOwn } from '../../../runtime/std/index.js'
 import { deepEqual } from '../../object/index.js'
-import { allContainers, appArmorPrefix } from './pod-rules/annotations.js'
 import type { Container, Pod, PodSpec, SecurityProfile } from './pod-spec.js'
+import { allContainers, appArmorPrefix } from './pod-spec-validation/annotations.js'
 
 const localPrefix = 'localhost/'
 

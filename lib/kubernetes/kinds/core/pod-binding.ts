@@ -2,10 +2,10 @@
 
 import type { Gates } from '../../gates/index.js'
 import { dns1123SubdomainErrors, type FieldError, type ObjectMeta, validateAnnotations } from '../../object/index.js'
-import { FieldValidator } from '../faults.js'
-import { checkPodAnnotations } from './pod-rules/annotations.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Binding, Pod } from './pod-spec.js'
-import { checkImmutableAnnotations } from './pod-update.js'
+import { checkPodAnnotations } from './pod-spec-validation/annotations.js'
+import { checkImmutableAnnotations } from './pod-update-validation.js'
 
 export function validateBinding({ metadata, target }: Binding, gates: Gates): readonly FieldError[] {
   const validator = new FieldValidator('', gates)

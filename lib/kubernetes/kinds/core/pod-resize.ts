@@ -4,12 +4,12 @@
 import { getOwn } from '../../../runtime/std/index.js'
 import { defaultGates, type Gates } from '../../gates/index.js'
 import { type ApiObject, type FieldError, semanticEqual } from '../../object/index.js'
-import { keepSpecAndMetadata } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { keepSpecAndMetadata } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { SubresourceStrategy } from '../kind.js'
 import { completePodResources, hasPodResources, qosClassOf } from './pod-resources.js'
-import { mirrorAnnotation } from './pod-rules/annotations.js'
 import type { Container, Pod, PodSpec, ResourceList, ResourceRequirements } from './pod-spec.js'
+import { mirrorAnnotation } from './pod-spec-validation/annotations.js'
 
 const containerLists = ['initContainers', 'containers'] as const
 const resizable = ['cpu', 'memory']

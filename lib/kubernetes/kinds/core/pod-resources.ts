@@ -3,8 +3,8 @@
 import type { Gates } from '../../gates/index.js'
 import { compareQuantities, formatQuantity, parseQuantity, type Quantity } from '../../object/index.js'
 import { computeQosClass, podLimits, podRequests } from '../../usage/index.js'
-import { isHugePages } from './pod-rules/resources.js'
 import type { PodSpec, ResourceList, ResourceRequirements } from './pod-spec.js'
+import { isHugePages } from './pod-spec-validation/resources.js'
 
 /**
  * Completes partially specified pod-level resources. Requests default to the containers' requests, or else to the pod's

@@ -1,5 +1,5 @@
 // Validates pods and pod templates, with upstream's error messages (pkg/apis/core/validation). The individual checks
-// are grouped by topic in `pod-rules`, and `pod-update.ts` validates updates.
+// are grouped by topic in `pod-rules`, and `pod-update-validation.ts` validates updates.
 
 import type { Gates } from '../../gates/index.js'
 import {
@@ -10,18 +10,18 @@ import {
   searchDomainErrors,
   validateAnnotations
 } from '../../object/index.js'
-import { FieldValidator } from '../faults.js'
+import { FieldValidator } from '../field-validator.js'
 import { checkIP, checkRange, int32Max } from '../validation.js'
-import { checkPodAnnotations, checkProfilesAgree } from './pod-rules/annotations.js'
-import { checkResourceClaims } from './pod-rules/claims.js'
-import { checkContainers, checkEphemeralContainers, checkImageWhitespace, checkInitContainers } from './pod-rules/containers.js'
-import { checkEnvFiles } from './pod-rules/environment.js'
-import { checkOverhead, checkPodResources } from './pod-rules/resources.js'
-import { checkAffinity, checkSpreadConstraints, checkToleration } from './pod-rules/scheduling.js'
-import { checkPodSecurityContext, checkSharedProcesses } from './pod-rules/security.js'
-import { checkVolumes } from './pod-rules/volumes.js'
-import { checkHostProcess, checkOperatingSystem } from './pod-rules/windows.js'
 import type { Pod, PodSpec, PodTemplateSpec } from './pod-spec.js'
+import { checkPodAnnotations, checkProfilesAgree } from './pod-spec-validation/annotations.js'
+import { checkResourceClaims } from './pod-spec-validation/claims.js'
+import { checkContainers, checkEphemeralContainers, checkImageWhitespace, checkInitContainers } from './pod-spec-validation/containers.js'
+import { checkEnvFiles } from './pod-spec-validation/environment.js'
+import { checkOverhead, checkPodResources } from './pod-spec-validation/resources.js'
+import { checkAffinity, checkSpreadConstraints, checkToleration } from './pod-spec-validation/scheduling.js'
+import { checkPodSecurityContext, checkSharedProcesses } from './pod-spec-validation/security.js'
+import { checkVolumes } from './pod-spec-validation/volumes.js'
+import { checkHostProcess, checkOperatingSystem } from './pod-spec-validation/windows.js'
 
 /** Runs the checks that apply on both create and update. */
 export function validatePod(pod: Pod, gates?: Gates): FieldError[] {

@@ -4,10 +4,10 @@
 import { dns1123LabelErrors, field, type ObjectMeta, parseQuantity } from '../../object/index.js'
 import { WarningCollector } from '../warnings.js'
 import { annotatedContainers, appArmorWarning } from './pod-app-armor.js'
-import { appArmorPrefix, seccompPod, seccompPrefix } from './pod-rules/annotations.js'
-import { warnOfPorts } from './pod-rules/port-warnings.js'
-import { warnOfVolume } from './pod-rules/volume-warnings.js'
 import type { Container, NodeSelectorTerm, Pod, PodAffinity, PodAffinityTerm, PodSpec, PodTemplateSpec, ResourceList } from './pod-spec.js'
+import { appArmorPrefix, seccompPod, seccompPrefix } from './pod-spec-validation/annotations.js'
+import { warnOfPorts } from './pod-spec-validation/port-warnings.js'
+import { warnOfVolume } from './pod-spec-validation/volume-warnings.js'
 
 const { quote } = field
 const noWarnings: readonly string[] = []

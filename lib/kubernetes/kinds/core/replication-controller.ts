@@ -14,10 +14,10 @@ import {
   selectorOfMap
 } from '../../object/index.js'
 import { containerCells, replicaColumns, validateReplicaStatus } from '../apps/workload-validation.js'
-import { defineKind, scaleSubresource, specChanged, statusSubresource } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { rewordInBytes } from '../declarative-validation.js'
+import { defineKind, scaleSubresource, specChanged, statusSubresource } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
-import { rewordInBytes } from '../tagged-rules.js'
 import { defaultPodTemplate } from './pod-defaults.js'
 import type { PodTemplateSpec } from './pod-spec.js'
 import { checkPodTemplate } from './pod-validation.js'

@@ -17,12 +17,12 @@ import {
   parseQuantity,
   quantity
 } from '../../object/index.js'
-import { defineKind, statusSubresource } from '../definition.js'
-import { FieldValidator, nonNegativeMessage } from '../faults.js'
+import { defineKind, statusSubresource } from '../define-kind.js'
+import { FieldValidator, nonNegativeMessage } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { roundResources } from './pod-defaults.js'
-import { checkResourceName, isHugePages, isNativeResource } from './pod-rules/resources.js'
 import type { ResourceList } from './pod-spec.js'
+import { checkResourceName, isHugePages, isNativeResource } from './pod-spec-validation/resources.js'
 
 export interface ResourceQuota extends ApiObject {
   spec: ResourceQuotaSpec

@@ -13,8 +13,8 @@ import {
   nameColumn,
   setOwn
 } from '../../object/index.js'
-import { defineKind } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { base64Bytes, checkImmutable } from '../validation.js'
 import { dataBytesMax, validateImmutableData } from './config-map.js'

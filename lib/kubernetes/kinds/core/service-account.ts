@@ -2,7 +2,7 @@
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, column, type LocalObjectReference, nameColumn, type ObjectReference } from '../../object/index.js'
-import { defineKind } from '../definition.js'
+import { defineKind } from '../define-kind.js'
 import type { Kind } from '../kind.js'
 
 export interface ServiceAccount extends ApiObject {

@@ -1,8 +1,8 @@
-// Validates Services, with upstream's error messages. The checks that depend on the cluster's IP families are in `service-families.ts`.
+// Validates Services, with upstream's error messages. The checks that depend on the cluster's IP families are in `service-ip-families.ts`.
 
 import type { Gates } from '../../gates/index.js'
 import { dns1123LabelErrors, dns1123SubdomainErrors, type FieldError, qualifiedNameErrors } from '../../object/index.js'
-import { FieldValidator } from '../faults.js'
+import { FieldValidator } from '../field-validator.js'
 import { checkCidr, checkIP, checkNonSpecialIP, checkPort, checkPortOrName, isIPv6, protocols } from '../validation.js'
 import { WarningCollector } from '../warnings.js'
 import type { LoadBalancerIngress, Service, ServicePort, ServiceSpec } from './service.js'

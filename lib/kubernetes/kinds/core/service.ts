@@ -17,7 +17,7 @@ import {
   semanticEqual,
   wideColumn
 } from '../../object/index.js'
-import { defineKind, statusSubresource } from '../definition.js'
+import { defineKind, statusSubresource } from '../define-kind.js'
 import type { Kind } from '../kind.js'
 import { loadBalancerWarnings } from '../warnings.js'
 import { serviceWarnings, validateService, validateServiceStatus, validateServiceUpdate } from './service-validation.js'

@@ -17,8 +17,8 @@ import {
   qualifiedNameErrors,
   semanticEqual
 } from '../../object/index.js'
-import { defineKind } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkCanonicalIP, checkIP, checkNonSpecialIP, isIPv4, isIPv6, protocols, validateImmutable } from '../validation.js'
 import { WarningCollector } from '../warnings.js'

@@ -14,8 +14,8 @@ import {
   nameColumn,
   subdomainName
 } from '../../object/index.js'
-import { defineKind, keepSpecAndAllMetadata, specAndMetadataFields, specChanged, statusSubresource } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind, keepSpecAndAllMetadata, specAndMetadataFields, specChanged, statusSubresource } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 
 export interface FlowSchema extends ApiObject {

@@ -4,8 +4,8 @@
 import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, type Condition, column, type FieldError, nameColumn } from '../../object/index.js'
-import { defineKind, keepSpecAndAllMetadata, specAndMetadataFields, specChanged, statusSubresource } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind, keepSpecAndAllMetadata, specAndMetadataFields, specChanged, statusSubresource } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkFlowConditions } from './flow-schema.js'
 

@@ -3,11 +3,11 @@
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, byteLength, column, type FieldError, labelName, nameColumn } from '../../object/index.js'
-import { defineKind, specChanged } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind, specChanged } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkDomainPath, validateImmutable } from '../validation.js'
-import { checkReference } from './ingress-rules.js'
+import { checkReference } from './ingress-validation.js'
 
 export interface IngressClass extends ApiObject {
   spec: { controller?: string; parameters?: IngressClassParameters }

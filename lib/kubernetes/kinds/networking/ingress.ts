@@ -2,11 +2,11 @@
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, column, nameColumn } from '../../object/index.js'
-import { defineKind, specChanged, statusSubresource } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind, specChanged, statusSubresource } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { loadBalancerWarnings } from '../warnings.js'
-import { validateIngress, validateIngressStatus } from './ingress-rules.js'
+import { validateIngress, validateIngressStatus } from './ingress-validation.js'
 
 export interface Ingress extends ApiObject {
   spec: IngressSpec

@@ -10,8 +10,8 @@ import {
   pathSegmentErrors,
   validateNames
 } from '../../object/index.js'
-import { defineKind } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { canonicalIP, isIPv4, isIPv6, validateImmutable } from '../validation.js'
 

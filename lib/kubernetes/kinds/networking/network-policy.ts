@@ -16,8 +16,8 @@ import {
   portNameErrors,
   portNumberErrors
 } from '../../object/index.js'
-import { defineKind, specChanged } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind, specChanged } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkCidr } from '../validation.js'
 import { WarningCollector } from '../warnings.js'

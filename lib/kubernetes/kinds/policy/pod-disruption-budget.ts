@@ -13,8 +13,8 @@ import {
   nameColumn
 } from '../../object/index.js'
 import { checkConditions } from '../conditions.js'
-import { defineKind, keepStatus, specChanged, statusSubresource } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind, keepStatus, specChanged, statusSubresource } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkAtMost100Percent, checkCountOrPercent } from '../validation.js'
 

@@ -2,7 +2,7 @@
 
 import type { KindNames } from '../../names/index.js'
 import { age, ageColumn, column, nameColumn, pathSegmentErrors } from '../../object/index.js'
-import { defineKind } from '../definition.js'
+import { defineKind } from '../define-kind.js'
 import type { Kind } from '../kind.js'
 import {
   type Binding,

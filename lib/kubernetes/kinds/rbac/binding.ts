@@ -9,7 +9,7 @@ import {
   type TableCell,
   wideColumn
 } from '../../object/index.js'
-import { FieldValidator } from '../faults.js'
+import { FieldValidator } from '../field-validator.js'
 import { rbacGroup } from './policy-rule.js'
 
 export interface RoleRef {

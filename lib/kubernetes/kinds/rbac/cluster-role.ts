@@ -5,8 +5,8 @@
 
 import { names } from '../../names/index.js'
 import { type ApiObject, createdColumn, type LabelSelector, nameColumn, pathSegmentErrors } from '../../object/index.js'
-import { defineKind } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkPolicyRule, type PolicyRule } from './policy-rule.js'
 

@@ -1,6 +1,6 @@
 // A PolicyRule allows verbs either on resources of API groups or on non-resource URLs. `*` matches everything.
 
-import type { FieldValidator } from '../faults.js'
+import type { FieldValidator } from '../field-validator.js'
 
 export const rbacGroup = 'rbac.authorization.k8s.io'
 

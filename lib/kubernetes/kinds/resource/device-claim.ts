@@ -12,7 +12,7 @@ import {
   type NameCheck,
   qualifiedNameErrors
 } from '../../object/index.js'
-import type { FieldValidator } from '../faults.js'
+import type { FieldValidator } from '../field-validator.js'
 import { checkDriver, inGoOrder, isDeclarative, usesRevisedStrategies, validateLongName } from './formats.js'
 import { checkFullyQualifiedName } from './qualified-name.js'
 

@@ -2,8 +2,8 @@
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, nameColumn, qualifiedNameErrors, subdomainName } from '../../object/index.js'
-import { defineKind, specChanged } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind, specChanged } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import {
   checkConfiguration,

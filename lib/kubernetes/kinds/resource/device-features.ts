@@ -1,7 +1,7 @@
 // Validates the taints, counters, binding conditions and request policies of a device.
 
 import { addQuantities, dns1123LabelErrors, formatQuantity, labelValueErrors, qualifiedNameErrors, quantity } from '../../object/index.js'
-import { type FieldValidator, nonNegativeMessage } from '../faults.js'
+import { type FieldValidator, nonNegativeMessage } from '../field-validator.js'
 import { checkList, checkSet, taintEffects } from './device-claim.js'
 import { isDeclarative, validateShortName } from './formats.js'
 

@@ -2,8 +2,8 @@
 // the same values are rejected with different messages (apimachinery, pkg/api/validate).
 
 import { dns1123LabelErrors, dns1123SubdomainErrors, type NameCheck } from '../../object/index.js'
-import { checkDriverName } from '../core/pod-rules/volume-sources.js'
-import type { FieldValidator } from '../faults.js'
+import { checkDriverName } from '../core/pod-spec-validation/volume-sources.js'
+import type { FieldValidator } from '../field-validator.js'
 
 export const usesRevisedStrategies = ({ gates }: FieldValidator): boolean => gates.has('DRARevisedStrategies')
 export const isDeclarative = ({ gates }: FieldValidator): boolean =>

@@ -1,7 +1,7 @@
 // Validates the name of a driver's device pool, which consists of DNS subdomains separated by slashes.
 
 import { byteLength, dns1123SubdomainErrors } from '../../object/index.js'
-import type { FieldValidator } from '../faults.js'
+import type { FieldValidator } from '../field-validator.js'
 import { validateLongName } from './formats.js'
 
 const poolBytesMax = 253

@@ -1,7 +1,7 @@
 // Validates the name of a device attribute or capacity, which is an identifier with an optional domain prefix.
 
 import { byteLength } from '../../object/index.js'
-import type { FieldValidator } from '../faults.js'
+import type { FieldValidator } from '../field-validator.js'
 import { checkDriver, driverCharactersMax, isDeclarative, usesRevisedStrategies, validateLongName } from './formats.js'
 
 const idBytesMax = 32

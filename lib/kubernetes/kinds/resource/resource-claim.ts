@@ -17,9 +17,9 @@ import {
   semanticEqual
 } from '../../object/index.js'
 import { checkConditions } from '../conditions.js'
-import { checkNodeSelector } from '../core/pod-rules/scheduling.js'
-import { defineKind, keepSpecAndMetadata, keepStatus, resetStatus, specAndMetadataFields, statusSubresource } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { checkNodeSelector } from '../core/pod-spec-validation/scheduling.js'
+import { defineKind, keepSpecAndMetadata, keepStatus, resetStatus, specAndMetadataFields, statusSubresource } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable, checkInterfaceAddress, validateImmutable } from '../validation.js'
 import {

@@ -14,9 +14,9 @@ import {
   formatTime,
   nameColumn
 } from '../../object/index.js'
-import { checkNodeSelector } from '../core/pod-rules/scheduling.js'
-import { defineKind, specChanged } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { checkNodeSelector } from '../core/pod-spec-validation/scheduling.js'
+import { defineKind, specChanged } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
 import { checkList, checkSet } from './device-claim.js'

@@ -2,9 +2,9 @@
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, byteLength, column, type FieldError, nameColumn, qualifiedNameErrors } from '../../object/index.js'
-import { checkDriverName } from '../core/pod-rules/volume-sources.js'
-import { defineKind, keepSpecAndMetadata, keepStatus, resetStatus, specAndMetadataFields, statusSubresource } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { checkDriverName } from '../core/pod-spec-validation/volume-sources.js'
+import { defineKind, keepSpecAndMetadata, keepStatus, resetStatus, specAndMetadataFields, statusSubresource } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
 

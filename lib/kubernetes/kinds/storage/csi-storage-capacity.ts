@@ -12,8 +12,8 @@ import {
   parseQuantity
 } from '../../object/index.js'
 import { deprecatedLabels } from '../core/pod-warnings.js'
-import { defineKind } from '../definition.js'
-import { FieldValidator, nonNegativeMessage } from '../faults.js'
+import { defineKind } from '../define-kind.js'
+import { FieldValidator, nonNegativeMessage } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
 import { WarningCollector } from '../warnings.js'

@@ -1,7 +1,7 @@
 // Validates the driver name and the parameters of a StorageClass or VolumeAttributesClass (pkg/apis/storage/validation).
 
 import { byteLength, qualifiedNameErrors } from '../../object/index.js'
-import type { FieldValidator } from '../faults.js'
+import type { FieldValidator } from '../field-validator.js'
 
 export type DriverParameters = Readonly<Record<string, string>>
 

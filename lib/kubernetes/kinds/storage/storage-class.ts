@@ -16,8 +16,8 @@ import {
   type TableCell
 } from '../../object/index.js'
 import { deprecatedLabels } from '../core/pod-warnings.js'
-import { defineKind } from '../definition.js'
-import { FieldValidator, sortedByKey } from '../faults.js'
+import { defineKind } from '../define-kind.js'
+import { FieldValidator, sortedByKey } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
 import { WarningCollector } from '../warnings.js'

@@ -13,10 +13,10 @@ import {
   nameColumn
 } from '../../object/index.js'
 import type { PersistentVolumeSpec } from '../core/persistent-volume.js'
-import { checkInlineVolumeSpec } from '../core/persistent-volume-rules.js'
-import { checkDriverName } from '../core/pod-rules/volume-sources.js'
-import { defineKind, keepSpecAndMetadata, specAndMetadataFields, statusSubresource } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { checkInlineVolumeSpec } from '../core/persistent-volume-validation.js'
+import { checkDriverName } from '../core/pod-spec-validation/volume-sources.js'
+import { defineKind, keepSpecAndMetadata, specAndMetadataFields, statusSubresource } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkRange, int32Max, validateImmutable } from '../validation.js'
 

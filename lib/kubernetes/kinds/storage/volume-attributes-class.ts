@@ -3,8 +3,8 @@
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, column, nameColumn } from '../../object/index.js'
-import { defineKind } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkParameters, checkProvisioner, sameParameters } from './parameters.js'
 

@@ -17,8 +17,8 @@ import {
   nameColumn
 } from '../../object/index.js'
 import { checkConditions } from '../conditions.js'
-import { defineKind, keepSpecAndMetadata, specAndMetadataFields, statusSubresource } from '../definition.js'
-import { FieldValidator } from '../faults.js'
+import { defineKind, keepSpecAndMetadata, specAndMetadataFields, statusSubresource } from '../define-kind.js'
+import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { validateImmutable } from '../validation.js'
 

@@ -12,11 +12,11 @@ import type { ContainerAllocateResponse } from '../plugins/device-plugins/messag
 import { formatPod, type PodHost } from '../pod-host.js'
 import type { ContainerConfig, ExitScript, MinimalContainerConfig, Mount, ProcessVisibility, PulledImage, VolumeFiles } from '../runtime.js'
 import { imageFiles } from '../volumes/image-volume.js'
-import { isDataVolume, nodeRootVolume } from '../volumes/volumes.js'
+import { isDataVolume, nodeRootVolume } from '../volumes/volume-files.js'
 import { hostnameOf, hostsFile } from './hosts-file.js'
 import { oomScore } from './oom-score.js'
 import { groupsOfImageUser, privilegesOf } from './privileges.js'
-import { resolvConf } from './resolver.js'
+import { resolvConf } from './resolv-conf.js'
 import { resourcesOf } from './resources.js'
 import { podIdentity } from './sandbox-config.js'
 

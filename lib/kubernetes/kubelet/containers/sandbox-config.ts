@@ -6,7 +6,7 @@ import { containersOf } from '../container-view.js'
 import type { KubeletNodeConfig } from '../node/status.js'
 import type { PodIdentity, RuntimeEvent, SandboxConfig } from '../runtime.js'
 import { hostnameOf, hostsFile } from './hosts-file.js'
-import { resolvConf } from './resolver.js'
+import { resolvConf } from './resolv-conf.js'
 
 export function podIdentity(pod: Pod, ip: string, node: string): PodIdentity {
   const { namespace = '', name = '', uid = '' } = pod.metadata

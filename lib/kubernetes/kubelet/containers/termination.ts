@@ -3,9 +3,9 @@
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { Container, LifecycleHandler, Pod } from '../../kinds/index.js'
-import type { ContainerStop } from '../plan.js'
 import { eventReferenceOf, type PodHost } from '../pod-host.js'
-import { probeOf } from '../probes/probe.js'
+import type { ContainerStop } from '../pod-plan.js'
+import { probeOf } from '../probes/probe-state.js'
 import { type HandlerTarget, runHandler } from '../probes/prober.js'
 
 const graceSecondsDefault = 30

@@ -7,8 +7,8 @@
 import type { LocalGrpcProtocol } from '../../../io/local-grpc/index.js'
 import { ask, type Flow, type Ref, sleep } from '../../../runtime/actor/index.js'
 import type { ClientContext } from '../../client/index.js'
-import { PluginClient } from './calls.js'
 import { driverCodec, driverMethods, type PluginInfo } from './dra/messages.js'
+import { PluginClient } from './plugin-client.js'
 
 export interface KubeletPlugin {
   readonly name: string

@@ -13,7 +13,7 @@ import { eventReferenceOf, type PodHost } from '../pod-host.js'
 import type { ContainerReport, SandboxReport, VolumeFiles } from '../runtime.js'
 import { hasCertificates, withOnlyCertificates } from '../volumes/certificate-sources.js'
 import { PodVolumes } from '../volumes/pod-volumes.js'
-import { hasDownwardApiVolume } from '../volumes/volumes.js'
+import { hasDownwardApiVolume } from '../volumes/volume-files.js'
 
 const addressRetryMs = 2_000
 export const attachPollMs = 250

@@ -9,9 +9,9 @@ import type { NodePressure } from '../eviction/node-pressure.js'
 import type { DevicePlugins } from '../plugins/device-plugins/device-plugins.js'
 import type { PodFault } from '../pod-faults.js'
 import type { PodHost } from '../pod-host.js'
-import { ProbeMetrics } from '../probes/tally.js'
+import { ProbeMetrics } from '../probes/probe-metrics.js'
 import type { ContainerReport, ContainerRuntime } from '../runtime.js'
-import { LocalVolumeCleaner } from '../volumes/remains.js'
+import { LocalVolumeCleaner } from '../volumes/local-volume-cleaner.js'
 import { PodWorker } from './worker.js'
 
 export class PodWorkers {

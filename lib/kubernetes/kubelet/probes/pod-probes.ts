@@ -16,7 +16,7 @@ import {
   type ProbeStates,
   probeOf,
   recordProbeResult
-} from './probe.js'
+} from './probe-state.js'
 import { isSimulated, runProbe } from './prober.js'
 
 export interface ProbedContainer {

@@ -11,7 +11,7 @@ import type { ExecResult } from '../runtime.js'
 import { probeGrpc } from './grpc.js'
 import { formatDialError, type HandlerOutcome, replyGraceMs } from './handler-outcome.js'
 import { probeHttp } from './http.js'
-import type { ProbeKind } from './probe.js'
+import type { ProbeKind } from './probe-state.js'
 import { simulatedOutcome } from './simulated.js'
 
 export interface HandlerTarget {

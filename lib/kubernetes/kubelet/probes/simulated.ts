@@ -4,7 +4,7 @@
 
 import type { Pod } from '../../kinds/index.js'
 import type { HandlerOutcome } from './handler-outcome.js'
-import type { ProbeKind } from './probe.js'
+import type { ProbeKind } from './probe-state.js'
 
 /**
  * Lists the kinds of probes that fail, for all containers or for one, such as `readiness` or `startup,app/liveness`. It

@@ -1,7 +1,7 @@
 // Serves the requests for a container that reach the kubelet as actor messages instead of HTTPS: logs, exec and kill.
 
 import { type Flow, type Rejection, reject, type Sink, type Source } from '../../../runtime/actor/index.js'
-import { findLogSource } from '../containers/log-run.js'
+import { findLogSource } from '../containers/log-source.js'
 import type { PodWorkers } from '../pods/workers.js'
 import type { ContainerRuntime, ExecResult, LogOptions } from '../runtime.js'
 import type { ExecQuery, LogQuery, PodQuery } from './queries.js'

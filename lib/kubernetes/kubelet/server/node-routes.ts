@@ -7,7 +7,7 @@ import { pressureTransitionMs } from '../eviction/node-pressure.js'
 import { evictionHard } from '../eviction/thresholds.js'
 import { nodeIntervalsDefault } from '../node/agent.js'
 import { leaseDurationSeconds } from '../node/status.js'
-import { findPod } from './commands.js'
+import { findPod } from './exec-attach.js'
 import { kubeletPort } from './listener.js'
 import { errorResponse, type KubeletRoute } from './route.js'
 

@@ -1,7 +1,7 @@
 // The /portForward route connects a client to a pod's ports, as they are seen from inside the pod.
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
-import { findPod } from './commands.js'
+import { findPod } from './exec-attach.js'
 import { errorResponse, type KubeletResponse, type KubeletRoute } from './route.js'
 
 const openTimeoutMs = 35_000

@@ -1,6 +1,6 @@
 // Lists all routes of the kubelet's HTTPS server.
 
-import { attach, exec } from './commands.js'
+import { attach, exec } from './exec-attach.js'
 import { logs } from './node-logs.js'
 import { checkpoint, configz, probeMetrics } from './node-routes.js'
 import { containerLogs, pods, runningPods } from './pod-routes.js'

@@ -10,7 +10,7 @@ import { type Container, type ContainerState, type ContainerStatus, mayRestartAl
 import { withSecondaryAddress } from '../../network/index.js'
 import { type Condition, findCondition, formatTime } from '../../object/index.js'
 import { type ContainerRun, findRestartAllCause, isSidecar, type PodTermination, type PodView, viewOf } from '../container-view.js'
-import { isInitialized } from '../plan.js'
+import { isInitialized } from '../pod-plan.js'
 import { setPodResources } from './pod-resources.js'
 
 export interface PodStatusInput {

@@ -7,7 +7,7 @@ import { matchesLabels, selectorOf } from '../../object/index.js'
 import type { PodHost } from '../pod-host.js'
 import type { SharedWatch } from './object-watches.js'
 import { notIssued, PodCertificate } from './pod-certificate.js'
-import type { Projection } from './volumes.js'
+import type { Projection } from './volume-files.js'
 
 type BundleSource = NonNullable<ProjectedSource['clusterTrustBundle']>
 

@@ -2,7 +2,7 @@
 
 import { isWithin } from '../../../runtime/std/index.js'
 import type { HostMount, RuntimeCapabilities } from '../runtime.js'
-import type { VolumesResult } from './volumes.js'
+import type { VolumesResult } from './volume-files.js'
 
 export function withHostMounts(
   result: VolumesResult,

@@ -2,7 +2,7 @@
 
 import type { Pod } from '../../kinds/index.js'
 import type { PulledImage } from '../runtime.js'
-import type { FileContents } from './volumes.js'
+import type { FileContents } from './volume-files.js'
 
 /** Returns the image's files as a container of the pod would see them. */
 export function imageFiles({ filesIn }: PulledImage, { metadata, spec }: Pod): FileContents {

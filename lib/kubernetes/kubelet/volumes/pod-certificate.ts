@@ -11,7 +11,7 @@ import { BackOff, type Lister, resources } from '../../client/index.js'
 import type { Pod, PodCertificateRequest, ProjectedSource } from '../../kinds/index.js'
 import { field, objectKey, parseTime } from '../../object/index.js'
 import { eventReferenceOf, type PodHost } from '../pod-host.js'
-import type { Projection } from './volumes.js'
+import type { Projection } from './volume-files.js'
 
 // The next four intervals match upstream and are in cluster time.
 const pollMs = 60_000

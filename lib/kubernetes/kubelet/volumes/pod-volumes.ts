@@ -16,10 +16,10 @@ import { resolvedFlow, type VolumeFiles } from '../runtime.js'
 import { CertificateSources, hasCertificates } from './certificate-sources.js'
 import { type ClaimedVolume, localPath } from './claimed-volume.js'
 import { CsiVolumes } from './csi-volumes.js'
+import { describeDataLoss } from './data-loss.js'
 import { type ExpandableVolume, expandVolume } from './expansion.js'
 import { withHostMounts } from './host-mounts.js'
 import { imageFiles } from './image-volume.js'
-import { describeDataLoss } from './loss.js'
 import type { ProjectedKind, ProjectedObject } from './object-watches.js'
 import {
   buildPodVolumes,
@@ -30,7 +30,7 @@ import {
   type VolumeSources,
   type VolumesResult,
   volumeSources
-} from './volumes.js'
+} from './volume-files.js'
 
 /** Where upstream's plugin mounts the devices of local volumes. */
 const localMounts = '/var/lib/kubelet/plugins/kubernetes.io/local-volume/mounts'

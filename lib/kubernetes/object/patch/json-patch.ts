@@ -8,8 +8,8 @@
 import type { Json } from '../api-object.js'
 import { writeJson } from '../exact-json.js'
 import { cloneJson, deepEqual, isMap, setOwn } from '../meta.js'
-import { byteLength } from '../names.js'
-import { checkSizeLimits } from '../size.js'
+import { byteLength } from '../name-validation.js'
+import { checkSizeLimits } from '../size-limits.js'
 import { badRequest } from '../status.js'
 import {
   type JsonObject,

@@ -5,7 +5,7 @@
 // items. Otherwise the patch's item comes first.
 
 import type { Json } from '../api-object.js'
-import { goText } from '../go-text.js'
+import { goText } from '../go-format.js'
 import { type JsonObject, PatchError } from './result.js'
 
 export type MergeItem = (old: JsonObject, patch: JsonObject) => JsonObject

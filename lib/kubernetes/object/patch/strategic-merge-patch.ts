@@ -6,7 +6,7 @@
 // Neither input is modified, and the result shares values with both.
 
 import type { Json } from '../api-object.js'
-import { goText, goType } from '../go-text.js'
+import { goText, goType } from '../go-format.js'
 import { deepEqual, isMap, setOwn, shallowCopy } from '../meta.js'
 import type { Schema, Schemas } from '../schema.js'
 import { type MergeItem, mergeLists, orderList, requireKey, unknownDirective } from './list-merge.js'

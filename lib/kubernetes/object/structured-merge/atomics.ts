@@ -2,7 +2,7 @@
 
 import { isMap } from '../meta.js'
 import type { Schema, Schemas } from '../schema.js'
-import { fieldSchema, isAssociative, type JsonObject, resolve } from './typed.js'
+import { fieldSchema, isAssociative, type JsonObject, resolve } from './schema-lookup.js'
 
 /** Returns paths such as `.spec.template.spec.containers[0].command`. */
 export function atomicPaths(value: JsonObject, schema: Schema, schemas: Schemas): readonly string[] {

@@ -9,7 +9,7 @@ import { deepEqual, isMap } from '../meta.js'
 import type { Schema, Schemas } from '../schema.js'
 import { type CompiledField, type CompiledSchema, compiledSchema } from './compiled-schema.js'
 import { emptySet, type FieldSet, isMember, selfStep, withOrderedSteps } from './field-set.js'
-import { type JsonObject, mapKeysOf, stepOf } from './typed.js'
+import { type JsonObject, mapKeysOf, stepOf } from './schema-lookup.js'
 
 export interface Comparison {
   /** The fields that were added or set to another value, as an ordered set. */

@@ -3,7 +3,7 @@
 // Every write is compared, and looking these up in the schema takes longer than comparing the field itself.
 
 import type { Schema, Schemas } from '../schema.js'
-import { fieldSchema, isAssociative, isDeclared, resolve } from './typed.js'
+import { fieldSchema, isAssociative, isDeclared, resolve } from './schema-lookup.js'
 
 export interface CompiledField {
   /** The field's step in a field set, in the form `f:name`. */

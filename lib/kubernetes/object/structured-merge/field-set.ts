@@ -7,7 +7,7 @@
 
 import type { FieldsV1 } from '../api-object.js'
 import { readJson, writeJson } from '../exact-json.js'
-import { parseJson } from '../json-fault.js'
+import { parseJson } from '../json-errors.js'
 
 export type FieldSet = FieldsV1
 

@@ -2,7 +2,6 @@
 
 export { atomicPaths } from './atomics.js'
 export { type Comparison, compare } from './compare.js'
-export { validateConfiguration } from './conformity.js'
 export {
   difference,
   emptySet,
@@ -16,6 +15,7 @@ export {
   union,
   withoutSubtrees
 } from './field-set.js'
-export { fieldsOf } from './fields.js'
 export { merge } from './merge.js'
 export { prune } from './prune.js'
+export { fieldsOf } from './to-field-set.js'
+export { validateConfiguration } from './validate-configuration.js'

@@ -6,7 +6,7 @@
 
 import { isMap, setOwn, shallowCopy } from '../meta.js'
 import type { Schema, Schemas } from '../schema.js'
-import { fieldSchema, isAssociative, type JsonObject, resolve, stepOf } from './typed.js'
+import { fieldSchema, isAssociative, type JsonObject, resolve, stepOf } from './schema-lookup.js'
 
 export const merge = (live: JsonObject, applied: JsonObject, schema: Schema, schemas: Schemas): JsonObject =>
   mergeValue(live, applied, schema, schemas) as JsonObject

@@ -8,8 +8,8 @@ import { getOwn } from '../../../runtime/std/index.js'
 import { isMap } from '../meta.js'
 import type { Schema, Schemas } from '../schema.js'
 import { difference, type FieldSet, intersection, isEmptySet, isMember, memberNode, union } from './field-set.js'
-import { fieldsOf } from './fields.js'
-import { fieldSchema, isAssociative, isDeclared, type JsonObject, resolve, stepOf } from './typed.js'
+import { fieldSchema, isAssociative, isDeclared, type JsonObject, resolve, stepOf } from './schema-lookup.js'
+import { fieldsOf } from './to-field-set.js'
 
 /**
  * `last` is the set that the applier owned before. `managed` has the current set of each manager, starting with the

@@ -9,9 +9,9 @@ import { ConfigReader } from '../../object/index.js'
 import type { UserPlugin } from '../extenders/user-plugin.js'
 import type { Plugin } from '../framework/plugin.js'
 import { type BackOffLimits, queueLimits } from '../queue.js'
-import { type ExtenderSettings, extendersOf } from './extender-fields.js'
+import { type ExtenderSettings, extendersOf } from './parse-extenders.js'
+import { type ProfileDefaults, profileOf } from './parse-profile.js'
 import { defaultSchedulerName, type SchedulerProfile } from './profile.js'
-import { type ProfileDefaults, profileOf } from './profile-fields.js'
 
 export interface SchedulerSettings {
   readonly profiles: readonly SchedulerProfile[]

@@ -4,7 +4,7 @@
 
 import { type DiskCondition, machineOf } from '../../actor/index.js'
 import { getOwn } from '../../std/index.js'
-import type { ThreadDirectory } from '../directory.js'
+import type { ThreadDirectory } from '../control-protocol.js'
 
 /** The disk conditions, by machine name. */
 type DiskConditions = Readonly<Record<string, DiskCondition>>

@@ -6,7 +6,7 @@
 //
 // Stream items that go to several actors in one batch are encoded once. When the API server sends a change to all its
 // watchers, those in the same thread get the same bytes, which are then parsed only once
-// (lib/kubernetes/client/watch-lines.ts).
+// (lib/kubernetes/client/watch-decoder.ts).
 //
 // Strings and keys arrive unchanged. msgpackr drops a byte order mark at the start of a long string and renames the key
 // `__proto__`, so the rare batch that contains either is encoded with V8's serializer instead.

@@ -15,7 +15,7 @@ import {
   randomLinkDelayMs
 } from '../../actor/index.js'
 import type { Random } from '../../std/index.js'
-import { DelayQueue } from './delay-line.js'
+import { DelayQueue } from './delay-queue.js'
 
 export interface FaultyLinkTransport {
   /** Sends an envelope without applying faults. Returns false if it was rejected. */

@@ -13,7 +13,7 @@ import { Codec, type EncodedBatch } from './codec.js'
 
 /** With unlimited batches, sender and receiver never work in parallel. In measurements, 16 achieved that at the lowest cost. */
 const envelopesPerBatch = 16
-/** The number of envelopes that a thread buffers before sending while it is behind (see `backlog.ts`). */
+/** The number of envelopes that a thread buffers before sending while it is behind (see `flush-policy.ts`). */
 const bufferedEnvelopesMax = 128
 const batchesMax = 4096
 const bytesMax = 64 << 20

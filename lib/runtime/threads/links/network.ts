@@ -6,9 +6,9 @@
 
 import type { Activity, Envelope } from '../../actor/index.js'
 import { seededRandom } from '../../std/index.js'
-import type { ThreadDirectory } from '../directory.js'
-import { FlushPolicy } from './backlog.js'
+import type { ThreadDirectory } from '../control-protocol.js'
 import { FaultyLinks, type FaultyLinkTransport } from './faulty-links.js'
+import { FlushPolicy } from './flush-policy.js'
 import { Link, type LinkEvents, type LinkSide } from './link.js'
 import { linkConditionsOf, type NetworkFaults, noFaults } from './network-faults.js'
 

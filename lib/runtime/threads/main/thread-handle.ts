@@ -12,7 +12,7 @@ import {
   type ThreadReport,
   threadExitReasons,
   turnCountSlot
-} from '../directory.js'
+} from '../control-protocol.js'
 import { linkStateBytes } from '../links/link.js'
 import { withoutPreloads } from '../preloads.js'
 import { createRemoteProxy, expose, withTransferredPort } from '../remote-calls.js'
@@ -180,7 +180,7 @@ export class ThreadHandle {
   /**
    * Stops the thread before its next turn, or during a turn that takes too long. Terminating a worker while its HTTP/2 sessions are reading
    * crashes the whole process: Node 20 keeps parsing input and asserts on a stream that no code is left to set up. A thread that exits by
-   * itself closes its sockets first (lib/io/network/listening.ts).
+   * itself closes its sockets first (lib/io/network/listeners.ts).
    */
   async kill(reason: string): Promise<void> {
     this.reason ??= reason

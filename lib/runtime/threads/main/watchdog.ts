@@ -4,7 +4,7 @@
 // debugger is attached, or if the main thread's own timers are late, which means that the whole computer is slow.
 
 import * as inspector from 'node:inspector'
-import { busySlot, pauseSlot, turnCountSlot } from '../directory.js'
+import { busySlot, pauseSlot, turnCountSlot } from '../control-protocol.js'
 
 interface WatchedThread {
   readonly name: string

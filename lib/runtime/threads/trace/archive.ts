@@ -5,9 +5,9 @@
 
 import type { ActorFacts } from '../../actor/index.js'
 import type { ActorRecord, TraceRecord } from '../../trace/index.js'
-import type { ClusterClock } from '../clocks/clock.js'
+import type { ClusterClock } from '../clocks/cluster-clock.js'
 import type { NetworkFaults } from '../links/network-faults.js'
-import { exitedWord, traceMemoryBytes } from './memory.js'
+import { exitedWord, traceMemoryBytes } from './memory-layout.js'
 
 const statesMax = 4096 // At least this many recent changes are kept in full. Older ones are compacted to the last state of each actor.
 const exitedThreadsMax = 8

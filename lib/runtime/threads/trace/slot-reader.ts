@@ -3,8 +3,8 @@
 // It only returns slots that were written completely. Slots that were overwritten, or that exceed the limit of one
 // read, are skipped, and their messages are counted.
 
-import { handledCountWord, headWord, slotsMax, slotWords, type TraceMemory } from './memory.js'
-import { epochBits, epochUs, nameBits, TraceOp } from './scribe.js'
+import { handledCountWord, headWord, slotsMax, slotWords, type TraceMemory } from './memory-layout.js'
+import { epochBits, epochUs, nameBits, TraceOp } from './trace-writer.js'
 
 /** This many slots past the writer's published position may already be overwritten, because processors can reorder writes. */
 const tornMax = 64

@@ -3,7 +3,7 @@
 
 import type { LoadRecord, NoteRecord } from '../../trace/index.js'
 import type { TracedThread } from './archive.js'
-import { HandledMessageIndex } from './arrivals.js'
+import { HandledMessageIndex } from './handled-message-index.js'
 import {
   exitedWord,
   headWord,
@@ -13,11 +13,11 @@ import {
   watchedUntilWord,
   watchUnitUs,
   writeLimitWord
-} from './memory.js'
-import { NameTableReader } from './name-book.js'
-import { noteKinds, type ThreadLoad } from './scribe.js'
+} from './memory-layout.js'
+import { NameTableReader } from './name-table.js'
 import { type SkippedRange, SlotReader } from './slot-reader.js'
 import type { TextEntry, TextRingSnapshot } from './text-ring.js'
+import { noteKinds, type ThreadLoad } from './trace-writer.js'
 
 const watchTimeoutUs = 5_000_000 // A thread counts as watched for this long after a watching reader has polled it.
 

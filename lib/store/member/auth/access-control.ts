@@ -1,5 +1,5 @@
 // Identifies callers, and checks their permissions for requests that do not go through the log. Commands are checked
-// when they are applied (lib/store/mvcc/access.ts).
+// when they are applied (lib/store/mvcc/authorization.ts).
 //
 // While auth is enabled, every external request is checked against this member's users and roles. A linearizable read
 // is checked after it is confirmed, and a lease renewal by the confirmed leader. Other requests are checked on arrival,

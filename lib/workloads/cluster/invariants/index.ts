@@ -2,15 +2,15 @@
 
 import { firstViolations } from '../../../checkers/index.js'
 import type { RunViolation } from '../../run.js'
-import { checkQuotas } from '../laws.js'
-import { checkDisruptionBudgets } from './budgets.js'
-import { checkVolumeBindings } from './claims.js'
+import { checkQuotas } from '../policy-objects.js'
+import { checkDisruptionBudgets } from './disruption-budgets.js'
+import { checkGarbageCollection } from './garbage-collection.js'
+import type { ControllerFacts, InvariantCheck, ObjectHistory } from './invariant-check.js'
 import { checkJobCounts, checkJobTtl } from './jobs.js'
-import { checkGarbageCollection } from './owners.js'
 import { checkDaemonSetPodCounts, checkJobParallelism, checkReplicaSetPodCounts } from './pod-counts.js'
 import { checkPodBindings, checkPodDeletions } from './pods.js'
-import type { ControllerFacts, InvariantCheck, ObjectHistory } from './promise.js'
 import { checkServiceAddresses } from './services.js'
+import { checkVolumeBindings } from './volume-binding.js'
 
 /** The most violations that are reported per guarantee. The first few are enough for debugging. */
 const violationsMax = 10
@@ -33,5 +33,5 @@ const invariantChecks: readonly InvariantCheck[] = [
 export const checkClusterInvariants = (history: ObjectHistory, facts: ControllerFacts): readonly RunViolation[] =>
   invariantChecks.flatMap(check => firstViolations(check(history, facts), violationsMax))
 
-export { checkGarbageCollection, liveOwnerGuarantee, mayOwnerExist } from './owners.js'
+export { checkGarbageCollection, liveOwnerGuarantee, mayOwnerExist } from './garbage-collection.js'
 export { checkReplicaSetPodCounts, replicaCountGuarantee } from './pod-counts.js'

@@ -4,7 +4,7 @@ import type { Job, Pod } from '../../../kubernetes/kinds/index.js'
 import { controllerOf, findCondition, parseTime } from '../../../kubernetes/object/index.js'
 import type { RunViolation } from '../../run.js'
 import { completions, isComplete } from '../managed/index.js'
-import type { InvariantCheck } from './promise.js'
+import type { InvariantCheck } from './invariant-check.js'
 
 export const jobCountGuarantee = 'a job counts each pod that succeeded once, and is complete when enough have'
 export const jobTtlGuarantee = 'a job that is over stays for as long as it says'

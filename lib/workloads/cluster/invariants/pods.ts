@@ -3,7 +3,7 @@
 import type { Node, Pod } from '../../../kubernetes/kinds/index.js'
 import { controllerOf } from '../../../kubernetes/object/index.js'
 import type { RunViolation } from '../../run.js'
-import type { InvariantCheck } from './promise.js'
+import type { InvariantCheck } from './invariant-check.js'
 
 export const boundOnceGuarantee = 'a pod is bound to one node, once'
 export const orphanCollectionGuarantee = 'a pod is collected as an orphan only if its node is gone'

@@ -2,7 +2,7 @@
 
 import type { Service } from '../../../kubernetes/kinds/index.js'
 import type { RunViolation } from '../../run.js'
-import type { InvariantCheck } from './promise.js'
+import type { InvariantCheck } from './invariant-check.js'
 
 export const uniqueAddressGuarantee = 'no two services have the same address'
 

@@ -1,12 +1,12 @@
 // The kinds other than Deployments that users create and controllers manage. To add a kind, add one file and one line here.
 
 import type { ApiObject } from '../../../kubernetes/object/index.js'
-import { budgets } from './budgets.js'
-import { claims, volumes } from './claims.js'
 import { daemonSets } from './daemon-sets.js'
+import { budgets } from './disruption-budgets.js'
 import { jobs, ttlJobs } from './jobs.js'
 import type { ManagedKind, SettledState } from './managed-kind.js'
 import { statefulSets } from './stateful-sets.js'
+import { claims, volumes } from './volume-claims.js'
 
 const asManagedKind = <T extends ApiObject>(kind: ManagedKind<T>): ManagedKind => kind as unknown as ManagedKind
 

@@ -1,9 +1,9 @@
 // Table rows for API rules. test/kubernetes/apiserver/faults.test.ts tests each effect in detail.
 
-import { components, noTarget, type TargetCases, unstarted } from '../aims.js'
+import type { ClusterUnderTest } from '../cluster-under-test.js'
+import { isWorking } from '../health-checks.js'
 import type { FaultRow } from '../row.js'
-import type { ClusterUnderTest } from '../subject.js'
-import { isWorking } from '../works.js'
+import { components, noTarget, type TargetCases, unstarted } from '../target-cases.js'
 
 const respondsNormally = async (cluster: ClusterUnderTest, name: string): Promise<boolean> =>
   (await cluster.request('GET', `/api/v1/namespaces/default/configmaps/${name}`)).code === 404

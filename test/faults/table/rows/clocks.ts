@@ -1,8 +1,8 @@
 // Table rows for clock faults.
 
-import { nodes } from '../aims.js'
+import type { ClusterUnderTest } from '../cluster-under-test.js'
 import type { FaultRow } from '../row.js'
-import type { ClusterUnderTest } from '../subject.js'
+import { nodes } from '../target-cases.js'
 
 /** A Lease is renewed every second. */
 const clockErrorMsMax = 2_500

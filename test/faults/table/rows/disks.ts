@@ -3,10 +3,10 @@
 import { callControl, controlSocketPath } from '../../../../lib/io/control/node/index.js'
 import type { ClusterStatus } from '../../../../lib/kubernetes/health/index.js'
 import { markFileOf, readMark } from '../../../../lib/runtime/threads/index.js'
-import { members, neededMembers } from '../aims.js'
+import { type ClusterUnderTest, eventually } from '../cluster-under-test.js'
+import { canWrite } from '../health-checks.js'
 import type { FaultRow } from '../row.js'
-import { type ClusterUnderTest, eventually } from '../subject.js'
-import { canWrite } from '../works.js'
+import { members, neededMembers } from '../target-cases.js'
 
 const statusOf = (dataDir: string) =>
   callControl(controlSocketPath(dataDir), { method: 'status', params: {} }, 60_000) as Promise<ClusterStatus>

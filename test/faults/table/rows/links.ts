@@ -2,10 +2,10 @@
 
 import { callControl, controlSocketPath } from '../../../../lib/io/control/node/index.js'
 import type { ClusterStatus } from '../../../../lib/kubernetes/health/index.js'
-import { namedNodes, neededMembers, nodes } from '../aims.js'
+import { type ClusterUnderTest, eventually } from '../cluster-under-test.js'
+import { isWorking } from '../health-checks.js'
 import type { FaultRow } from '../row.js'
-import { type ClusterUnderTest, eventually } from '../subject.js'
-import { isWorking } from '../works.js'
+import { namedNodes, neededMembers, nodes } from '../target-cases.js'
 
 /** Returns the links on which the host currently duplicates or reorders messages. */
 async function linksWith({ simulated, threads }: ClusterUnderTest, effect: 'duplicate' | 'reorder'): Promise<string[]> {
@@ -17,7 +17,7 @@ async function linksWith({ simulated, threads }: ClusterUnderTest, effect: 'dupl
 
 /**
  * Components are designed to tolerate duplication and reordering, so the victim must keep working, and we ask the host
- * which links have the fault. test/runtime/actor/faults.ts tests the effect on messages, on both hosts.
+ * which links have the fault. test/runtime/actor/fault-cases.ts tests the effect on messages, on both hosts.
  */
 const isUnaffected = (effect: 'duplicate' | 'reorder') => async (cluster: ClusterUnderTest, victim: string) => {
   const links = await linksWith(cluster, effect)

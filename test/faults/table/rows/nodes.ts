@@ -1,9 +1,9 @@
 // Table rows for the faults that apply only to nodes.
 
-import { nodes } from '../aims.js'
+import type { ClusterUnderTest } from '../cluster-under-test.js'
+import { canRunPodOn } from '../health-checks.js'
 import type { FaultRow } from '../row.js'
-import type { ClusterUnderTest } from '../subject.js'
-import { canRunPodOn } from '../works.js'
+import { nodes } from '../target-cases.js'
 
 const pressureLastsMs = 310_000 // A kubelet reports pressure for five minutes after it has ended.
 

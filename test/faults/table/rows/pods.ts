@@ -1,9 +1,9 @@
 // Table rows for pod faults.
 
-import { pods } from '../aims.js'
+import { type ClusterUnderTest, eventually } from '../cluster-under-test.js'
+import { podsPath } from '../health-checks.js'
 import type { FaultRow } from '../row.js'
-import { type ClusterUnderTest, eventually } from '../subject.js'
-import { podsPath } from '../works.js'
+import { pods } from '../target-cases.js'
 
 const statusOf = async (cluster: ClusterUnderTest, name: string): Promise<any> =>
   (await cluster.request('GET', `${podsPath}/${name}`)).body?.status?.containerStatuses?.[0] ?? {}

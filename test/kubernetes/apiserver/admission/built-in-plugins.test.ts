@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { controller } from '../../../../actors/controller.js'
-import { AdmissionChain } from '../../../../lib/kubernetes/apiserver/admission/admission.js'
+import { AdmissionChain } from '../../../../lib/kubernetes/apiserver/admission/chain.js'
 import { plugins } from '../../../../lib/kubernetes/apiserver/admission/plugins.js'
 import { TestCluster, type TestResponse } from '../fixture-cluster.js'
 

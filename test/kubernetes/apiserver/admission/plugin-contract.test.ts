@@ -2,7 +2,7 @@
 // transaction, and an authorizer that denies.
 
 import t from 'tap'
-import { AdmissionChain } from '../../../../lib/kubernetes/apiserver/admission/admission.js'
+import { AdmissionChain } from '../../../../lib/kubernetes/apiserver/admission/chain.js'
 import { plugins } from '../../../../lib/kubernetes/apiserver/admission/plugins.js'
 import { errors } from '../../../../lib/kubernetes/object/index.js'
 import { sleep } from '../../../../lib/runtime/actor/index.js'

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { TestCluster } from '../fixture-cluster.js'
-import { bindingOf, deployment, invalidPolicyCases, mutationCases, policyOf } from './mutations.js'
+import { bindingOf, deployment, invalidPolicyCases, mutationCases, policyOf } from './mutating-policy-cases.js'
 
 const cluster = await TestCluster.start()
 t.teardown(() => cluster.close())

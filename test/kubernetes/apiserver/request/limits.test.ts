@@ -7,7 +7,7 @@
 import { readFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import t from 'tap'
-import { ProtobufCodec } from '../../../../lib/kubernetes/apiserver/request/protobuf/protobuf.js'
+import { ProtobufCodec } from '../../../../lib/kubernetes/apiserver/request/protobuf/codec.js'
 import { AdmissionEnvironment } from '../../../../lib/kubernetes/cel/index.js'
 import { parseFieldSelector, parseLabelSelector, StatusError } from '../../../../lib/kubernetes/object/index.js'
 import { formatYaml, readYaml } from '../../../../lib/kubernetes/yaml/index.js'

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { connect } from 'node:http2'
 import t from 'tap'
-import { ProtobufCodec } from '../../../../lib/kubernetes/apiserver/request/protobuf/protobuf.js'
+import { ProtobufCodec } from '../../../../lib/kubernetes/apiserver/request/protobuf/codec.js'
 import { TestCluster } from '../fixture-cluster.js'
 
 const protobuf = 'application/vnd.kubernetes.protobuf'

@@ -4,7 +4,7 @@
 import { readFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import t from 'tap'
-import { ProtobufCodec } from '../../../../lib/kubernetes/apiserver/request/protobuf/protobuf.js'
+import { ProtobufCodec } from '../../../../lib/kubernetes/apiserver/request/protobuf/codec.js'
 import { names } from '../../../../lib/kubernetes/names/index.js'
 import { type Schema, StatusError } from '../../../../lib/kubernetes/object/index.js'
 import { integerBelow, seededRandom } from '../../../../lib/runtime/std/index.js'

@@ -34,7 +34,7 @@ const sockets = (_owner, post) => ({
         .then(response => post('fetched', { later: deferredReply, response }))
       return deferredReply
     },
-    fetched: (ctx, _state, { later: deferredReply, response }) => ctx.answer(deferredReply, response)
+    fetched: (ctx, _state, { later: deferredReply, response }) => ctx.reply(deferredReply, response)
   }
 })
 const cluster = await TestCluster.start({ listen: true, ports: { sockets } })

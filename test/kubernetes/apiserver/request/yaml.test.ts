@@ -2,7 +2,7 @@
 
 import fc from 'fast-check'
 import t from 'tap'
-import { responseHeadersOf } from '../../../../lib/kubernetes/apiserver/request/heads.js'
+import { responseHeadersOf } from '../../../../lib/kubernetes/apiserver/request/response-headers.js'
 import { parseYaml } from '../../../../lib/kubernetes/apiserver/request/yaml.js'
 import { readDocuments, readYaml } from '../../../../lib/kubernetes/yaml/index.js'
 import { escapeForYaml } from '../../../../lib/runtime/std/index.js'

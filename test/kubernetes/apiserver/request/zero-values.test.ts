@@ -2,7 +2,7 @@
 // Omitting such a field, or sending it back, does not count as a change.
 
 import t from 'tap'
-import { decodeInformerEvents } from '../../../../lib/kubernetes/client/watch-lines.js'
+import { decodeInformerEvents } from '../../../../lib/kubernetes/client/watch-decoder.js'
 import { TestCluster } from '../fixture-cluster.js'
 import { pod, pods } from '../samples.js'
 

@@ -7,7 +7,7 @@ import type { ApiServer } from '../../../../lib/kubernetes/apiserver/index.js'
 import { type EncryptedResources, parseEncryptionConfig } from '../../../../lib/kubernetes/apiserver/index.js'
 import { providersFor } from '../../../../lib/kubernetes/apiserver/storage/encryption/configuration.js'
 import { TestCluster } from '../fixture-cluster.js'
-import { FakeKmsPlugin } from '../fixture-key-service.js'
+import { FakeKmsPlugin } from '../fixture-kms-plugin.js'
 
 const typeMeta = { apiVersion: 'apiserver.config.k8s.io/v1', kind: 'EncryptionConfiguration' }
 const keyOne = { name: 'one', secret: btoa('0123456789abcdef0123456789abcdef') }

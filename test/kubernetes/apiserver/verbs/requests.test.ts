@@ -1,5 +1,5 @@
 // Tests that valid requests get the same responses as from upstream. Requests are sent as actor messages to a server
-// with an in-memory store. Rejected requests are covered by `faulty-requests.test.ts`.
+// with an in-memory store. Rejected requests are covered by `invalid-requests.test.ts`.
 
 import t from 'tap'
 import type { KubeletProtocol } from '../../../../lib/kubernetes/client/index.js'

@@ -2,7 +2,7 @@
 // `npm run compare -- --only updates` checks them against upstream.
 
 import { valueAt } from '../../../compare/fields/field.js'
-import { collectionOf, kindByPlural } from '../../../compare/stage.js'
+import { collectionOf, kindByPlural } from '../../../compare/scenario-context.js'
 import { configMap, deployment, pod, service } from '../samples.js'
 
 /** An HTTP method or a patch type, a body, and an optional suffix for the object's path. */

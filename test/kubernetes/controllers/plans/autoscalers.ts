@@ -3,14 +3,8 @@
 import t from 'tap'
 import type { ApiClient } from '../../../../lib/kubernetes/client/index.js'
 import { type ApiResult, failed, ok, statusError } from '../../../../lib/kubernetes/client/result.js'
-import { formatMetricFailure } from '../../../../lib/kubernetes/controllers/autoscaler/metric-words.js'
+import { formatMetricFailure } from '../../../../lib/kubernetes/controllers/autoscaler/metric-messages.js'
 import { computeReplicasForMetric, type MetricProposal } from '../../../../lib/kubernetes/controllers/autoscaler/metrics.js'
-import {
-  emptyScalingHistory,
-  normalizeDesiredReplicas,
-  recordScaleEvent,
-  type ScalingHistory
-} from '../../../../lib/kubernetes/controllers/autoscaler/pace.js'
 import {
   calculatePodRequests,
   MetricError,
@@ -20,10 +14,16 @@ import {
   replicasForPerPodTarget,
   replicasForTotalValue,
   replicasForUtilization
-} from '../../../../lib/kubernetes/controllers/autoscaler/usage.js'
+} from '../../../../lib/kubernetes/controllers/autoscaler/replica-calculator.js'
+import {
+  emptyScalingHistory,
+  normalizeDesiredReplicas,
+  recordScaleEvent,
+  type ScalingHistory
+} from '../../../../lib/kubernetes/controllers/autoscaler/scaling-behavior.js'
 import type { HorizontalPodAutoscaler, MetricAmount, MetricSpec, Pod } from '../../../../lib/kubernetes/kinds/index.js'
 import type { Flow } from '../../../../lib/runtime/actor/index.js'
-import { ago, nowMs, pod } from './objects.js'
+import { ago, nowMs, pod } from './fixture-objects.js'
 
 const tolerance = { up: 0.1, down: 0.1 }
 

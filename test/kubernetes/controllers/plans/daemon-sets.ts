@@ -9,7 +9,7 @@ import {
 } from '../../../../lib/kubernetes/controllers/daemon-set/daemon-plan.js'
 import { buildDaemonPod, checkNodeEligibility, targetNodeOf } from '../../../../lib/kubernetes/controllers/daemon-set/daemon-pod.js'
 import type { DaemonSet, Node, Pod, Taint } from '../../../../lib/kubernetes/kinds/index.js'
-import { nowMs, pod } from './objects.js'
+import { nowMs, pod } from './fixture-objects.js'
 
 const node = (name: string, labels: Record<string, string> = {}, taints: Taint[] = []): Node => ({
   apiVersion: 'v1',

@@ -25,7 +25,7 @@ import { resolveRolloutBounds } from '../../../../lib/kubernetes/controllers/dep
 import { sameTemplate, templateHash } from '../../../../lib/kubernetes/controllers/pods/template-hash.js'
 import type { Deployment, ReplicaSet } from '../../../../lib/kubernetes/kinds/index.js'
 import type { IntOrString } from '../../../../lib/kubernetes/object/index.js'
-import { deployment, nowMs, replicaSet } from './objects.js'
+import { deployment, nowMs, replicaSet } from './fixture-objects.js'
 
 t.test('maxSurge rounds up, maxUnavailable rounds down, and they are never both zero while there are replicas', async t => {
   const table: [number, IntOrString, IntOrString, number, number][] = [

@@ -4,7 +4,7 @@ import t from 'tap'
 import { desiredEndpoints, planSlices, portsOf } from '../../../../lib/kubernetes/controllers/endpoints/endpoint-plan.js'
 import { endpointSubsets } from '../../../../lib/kubernetes/controllers/endpoints/endpoint-subsets.js'
 import type { EndpointSlice, Node, Pod, Service } from '../../../../lib/kubernetes/kinds/index.js'
-import { pod } from './objects.js'
+import { pod } from './fixture-objects.js'
 
 const service = (extra: Partial<Service['spec']> = {}): Service => ({
   apiVersion: 'v1',

@@ -12,15 +12,15 @@ import {
   unionIndexSets
 } from '../../../../lib/kubernetes/controllers/job/index-set.js'
 import { podFinishTimeMs, remainingBackoffMs, updateBackoffRecord } from '../../../../lib/kubernetes/controllers/job/job-back-off.js'
-import { countReleasedPods, finishJob, recordFinishedPods } from '../../../../lib/kubernetes/controllers/job/job-count.js'
-import { buildJobSnapshot, trackingFinalizer } from '../../../../lib/kubernetes/controllers/job/job-look.js'
 import { evaluateFinishedCondition, isComplete, jobCondition, planPods } from '../../../../lib/kubernetes/controllers/job/job-plan.js'
 import { buildJobPod } from '../../../../lib/kubernetes/controllers/job/job-pod.js'
 import { matchPodFailurePolicy, matchSuccessPolicy } from '../../../../lib/kubernetes/controllers/job/job-policies.js'
+import { buildJobSnapshot, trackingFinalizer } from '../../../../lib/kubernetes/controllers/job/job-snapshot.js'
+import { countReleasedPods, finishJob, recordFinishedPods } from '../../../../lib/kubernetes/controllers/job/job-tracking.js'
 import { jobExpiresAtMs } from '../../../../lib/kubernetes/controllers/job/ttl-after-finished.js'
-import { validateJobStatus } from '../../../../lib/kubernetes/kinds/batch/job-status.js'
+import { validateJobStatus } from '../../../../lib/kubernetes/kinds/batch/job-status-validation.js'
 import type { Job, JobSpec, JobStatus, Pod } from '../../../../lib/kubernetes/kinds/index.js'
-import { ago, nowMs, pod } from './objects.js'
+import { ago, nowMs, pod } from './fixture-objects.js'
 
 const job = (spec: Partial<JobSpec> = {}, status: JobStatus = {}): Job => ({
   apiVersion: 'batch/v1',

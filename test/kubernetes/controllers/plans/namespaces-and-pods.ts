@@ -6,7 +6,7 @@ import { namespaceConditions } from '../../../../lib/kubernetes/controllers/name
 import { planPodGc } from '../../../../lib/kubernetes/controllers/pod-gc/pod-gc-plan.js'
 import type { Node } from '../../../../lib/kubernetes/kinds/index.js'
 import { formatTime } from '../../../../lib/kubernetes/object/index.js'
-import { node, nowMs, pod } from './objects.js'
+import { node, nowMs, pod } from './fixture-objects.js'
 
 t.test('the pod garbage collector deletes surplus terminated pods, orphaned pods and stuck terminating pods', async t => {
   const pods = [

@@ -11,7 +11,7 @@ import {
   planNodeTaints
 } from '../../../../lib/kubernetes/controllers/nodes/node-health.js'
 import type { Pod, Taint } from '../../../../lib/kubernetes/kinds/index.js'
-import { ago, node, nowMs, pod } from './objects.js'
+import { ago, node, nowMs, pod } from './fixture-objects.js'
 
 t.test('node conditions are mapped to taints, and become Unknown when the node is lost', async t => {
   const keys = (taints: readonly Taint[]) => taints.map(({ key, effect }) => `${key.replace('node.kubernetes.io/', '')}:${effect}`)

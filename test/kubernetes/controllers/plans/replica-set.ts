@@ -1,7 +1,7 @@
 // Tests which pods a ReplicaSet creates, deletes, adopts and releases, and the status that it reports.
 
 import t from 'tap'
-import { planAdoption } from '../../../../lib/kubernetes/controllers/pods/claim.js'
+import { planAdoption } from '../../../../lib/kubernetes/controllers/pods/adoption.js'
 import { slowStartBatchSizes } from '../../../../lib/kubernetes/controllers/pods/pod-control.js'
 import {
   isPodActive,
@@ -10,11 +10,11 @@ import {
   nextAvailableMs,
   rankedDeletionOrder
 } from '../../../../lib/kubernetes/controllers/pods/pod-state.js'
-import { PodCounter } from '../../../../lib/kubernetes/controllers/replica-set/pod-tally.js'
+import { PodCounter } from '../../../../lib/kubernetes/controllers/replica-set/pod-counter.js'
 import { podsToCreate, podsToRemove, replicaSetStatus } from '../../../../lib/kubernetes/controllers/replica-set/replica-set-plan.js'
 import type { Pod } from '../../../../lib/kubernetes/kinds/index.js'
 import { integerBelow, seededRandom } from '../../../../lib/runtime/std/index.js'
-import { now, nowMs, pod, replicaSet } from './objects.js'
+import { now, nowMs, pod, replicaSet } from './fixture-objects.js'
 
 t.test('a ReplicaSet ranks its surplus pods for deletion', async t => {
   const table: [string, Pod, Pod][] = [

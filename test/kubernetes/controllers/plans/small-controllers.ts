@@ -7,9 +7,9 @@ import { withSignatures } from '../../../../lib/kubernetes/controllers/bootstrap
 import { detachedSignature, parseSigningToken, tokenExpiresAtMs } from '../../../../lib/kubernetes/controllers/bootstrap/bootstrap-token.js'
 import { cleanupTimeMs } from '../../../../lib/kubernetes/controllers/certificates/cleaner.js'
 import { assignZones, cpuSharesByZone, wantsZoneHints } from '../../../../lib/kubernetes/controllers/endpoints/zone-hints.js'
-import { findFreePodCidr } from '../../../../lib/kubernetes/controllers/nodes/node-ranges.js'
+import { findFreePodCidr } from '../../../../lib/kubernetes/controllers/nodes/node-ipam.js'
 import { nextTtl } from '../../../../lib/kubernetes/controllers/nodes/node-ttl.js'
-import { canDeleteServiceCidr } from '../../../../lib/kubernetes/controllers/services/range-plan.js'
+import { canDeleteServiceCidr } from '../../../../lib/kubernetes/controllers/services/service-cidr-plan.js'
 import type { CertificateSigningRequest, Endpoint, IPAddress, Node, Secret, ServiceCIDR } from '../../../../lib/kubernetes/kinds/index.js'
 
 t.test('a ServiceCIDR can be deleted only when no allocated address depends on it', async t => {

@@ -22,7 +22,7 @@ import {
   withIdentityAndStorage
 } from '../../../../lib/kubernetes/controllers/stateful-set/stateful-pod.js'
 import type { ControllerRevision, PersistentVolumeClaim, Pod, StatefulSet } from '../../../../lib/kubernetes/kinds/index.js'
-import { nowMs, pod } from './objects.js'
+import { nowMs, pod } from './fixture-objects.js'
 
 const template = (image: string): StatefulSet['spec']['template'] => ({
   metadata: { labels: { app: 'web' } },

@@ -3,15 +3,15 @@ import type { Ref } from '../../../../lib/runtime/actor/index.js'
 import { noFaults, type RuntimeOptions } from '../../../../lib/runtime/threads/index.js'
 import type { ActorRecord, MessageRecord, TraceRecord } from '../../../../lib/runtime/trace/index.js'
 import { play } from '../../actor/harness.js'
+import type { TraceReaderProtocol } from '../actor-catalog.js'
 import { bundle } from '../bundle.js'
 import { HostHarness } from '../host-harness.js'
-import type { TraceReaderProtocol } from '../roster.js'
 
 const a = 'm1/a'
 const b = 'm2/b'
 const traceReader = 'm3/historian' as Ref<TraceReaderProtocol>
 const timeoutMs = 60_000
-const bundled = bundle('./roster.js')
+const bundled = bundle('./actor-catalog.js')
 
 /** `records` holds the trace records read so far. `until` reads more until a condition holds. */
 type Body = (

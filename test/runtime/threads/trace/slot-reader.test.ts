@@ -5,10 +5,10 @@ import {
   viewTraceMemory,
   watchedUntilWord,
   writeLimitWord
-} from '../../../../lib/runtime/threads/trace/memory.js'
-import { TraceWriter } from '../../../../lib/runtime/threads/trace/scribe.js'
+} from '../../../../lib/runtime/threads/trace/memory-layout.js'
 import { SlotReader } from '../../../../lib/runtime/threads/trace/slot-reader.js'
-import { message } from './stage.js'
+import { TraceWriter } from '../../../../lib/runtime/threads/trace/trace-writer.js'
+import { message } from './trace-fixture.js'
 
 /**
  * Simulates a thread that has handled `before` messages, and handles `meanwhile` more while its trace is being copied.

@@ -2,10 +2,10 @@
 // torn record can be detected.
 
 import { workerData } from 'node:worker_threads'
-import { ClusterClock, clockBytes } from '../../../../lib/runtime/threads/clocks/clock.js'
+import { ClusterClock, clockBytes } from '../../../../lib/runtime/threads/clocks/cluster-clock.js'
 import type { TraceSetup } from '../../../../lib/runtime/threads/trace/archive.js'
-import { createTraceWriter } from '../../../../lib/runtime/threads/trace/scribe.js'
-import { deliver, message } from './stage.js'
+import { createTraceWriter } from '../../../../lib/runtime/threads/trace/trace-writer.js'
+import { deliver, message } from './trace-fixture.js'
 
 const clock = new ClusterClock(new SharedArrayBuffer(clockBytes))
 const writer = createTraceWriter(workerData as TraceSetup, clock, () => [0, 0, 0, 0])

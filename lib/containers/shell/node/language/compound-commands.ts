@@ -2,9 +2,9 @@
 
 import { stringOverheadBytes } from '../system/process.js'
 import { evaluateCondition } from './conditions.js'
+import { LoopJump, ScriptError } from './control-flow.js'
 import { expandNumber, expandText, expandToPattern, expandWords } from './expansion.js'
 import type { Interpreter } from './interpreter.js'
-import { LoopJump, ScriptError } from './jumps.js'
 import type { CompoundCommand, FunctionDefinition, StatementList } from './syntax.js'
 
 const bytesPerSourceByte = 16 // The memory that is charged for each byte of a function's source.

@@ -1,6 +1,6 @@
 // Evaluates `[[ ]]` expressions, which support the operators of test(1), patterns and regular expressions.
 
-import { testBinary, testUnary } from '../programs/test.js'
+import { testBinary, testUnary } from '../programs/test-and-expr.js'
 import { Regex } from '../system/regex.js'
 import { parseVariableRef } from './arithmetic.js'
 import { expandText, expandToPattern } from './expansion.js'

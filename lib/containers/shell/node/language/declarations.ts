@@ -1,12 +1,12 @@
 // The builtins that create, list and remove variables and set their attributes: declare, local, export, readonly and unset.
 
-import { joinLines, shellQuote } from '../system/bytes.js'
-import { ProgramError, unsupported } from '../system/failures.js'
+import { joinLines, shellQuote } from '../system/byte-strings.js'
+import { ProgramError, unsupported } from '../system/errors.js'
 import { parseOptions } from '../system/options.js'
 import { parseVariableRef } from './arithmetic.js'
 import { assign, type DeclarationArg, type ExpandedAssignment } from './assignments.js'
+import { ScriptError } from './control-flow.js'
 import type { Interpreter } from './interpreter.js'
-import { ScriptError } from './jumps.js'
 import { isIdentifier } from './syntax.js'
 
 const declareFlags = 'aAfFgilnprux'

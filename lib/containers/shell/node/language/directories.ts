@@ -1,8 +1,8 @@
 // Implements cd, pwd and bash's directory stack. `..` is resolved without following symlinks, unless `-P` is given.
 
 import { posix } from 'node:path'
-import { toByteString } from '../system/bytes.js'
-import { ProgramError, strerror, systemError } from '../system/failures.js'
+import { toByteString } from '../system/byte-strings.js'
+import { ProgramError, strerror, systemError } from '../system/errors.js'
 import { parseOptions } from '../system/options.js'
 import type { Interpreter } from './interpreter.js'
 

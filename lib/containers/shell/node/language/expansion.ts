@@ -1,12 +1,12 @@
 // Expands words by performing substitutions, field splitting and pathname expansion, in that order (POSIX, Shell
 // Command Language, 2.6).
 
-import { escapePattern, GlobPattern, hasWildcards, unescapePattern } from '../system/patterns.js'
+import { escapePattern, GlobPattern, hasWildcards, unescapePattern } from '../system/glob-patterns.js'
 import { type Process, stringOverheadBytes } from '../system/process.js'
-import { expandBraces } from './braces.js'
+import { expandBraces } from './brace-expansion.js'
+import { ScriptError } from './control-flow.js'
 import type { Interpreter } from './interpreter.js'
-import { ScriptError } from './jumps.js'
-import { expandParameter } from './parameters.js'
+import { expandParameter } from './parameter-expansion.js'
 import { substituteCommand, substituteProcess } from './substitutions.js'
 import type { Word, WordPart } from './syntax.js'
 

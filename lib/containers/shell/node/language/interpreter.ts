@@ -3,17 +3,17 @@
 //
 // Pipeline stages and background jobs are processes that run concurrently. Traps run between commands.
 
-import { ProgramError } from '../system/failures.js'
+import { ProgramError } from '../system/errors.js'
 import type { Process } from '../system/process.js'
 import { nullStream, Pipe, type Stream } from '../system/streams.js'
 import { evaluateArithmetic } from './arithmetic.js'
 import { runCompound } from './compound-commands.js'
-import { specialParameterValue } from './computed-values.js'
+import { ExitJump, Interrupt, LoopJump, ReturnJump, ScriptError } from './control-flow.js'
 import { JobTable } from './jobs.js'
-import { ExitJump, Interrupt, LoopJump, ReturnJump, ScriptError } from './jumps.js'
 import { ScriptParser } from './parser.js'
 import { withRedirections } from './redirections.js'
 import { runSimple } from './simple-commands.js'
+import { specialParameterValue } from './special-parameters.js'
 import {
   type Command,
   type Dialect,

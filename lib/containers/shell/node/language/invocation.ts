@@ -1,17 +1,17 @@
 // Implements the `sh` and `bash` programs. They run a `-c` string, a script file or commands from standard input, with
 // a prompt on a terminal.
 
-import { baseName, fromByteString, toByteString } from '../system/bytes.js'
+import { baseName, fromByteString, toByteString } from '../system/byte-strings.js'
+import { ProgramError } from '../system/errors.js'
 import { defaultPath, findExecutable } from '../system/executables.js'
-import { ProgramError } from '../system/failures.js'
 import type { Program } from '../system/process.js'
 import { readFile, readLine } from '../system/readers.js'
 import { unlessAborted } from '../system/streams.js'
 import { completionsOf } from '../terminal/completion.js'
 import { defineFunction } from './compound-commands.js'
+import { Interrupt } from './control-flow.js'
 import { withTilde } from './directories.js'
 import { Interpreter } from './interpreter.js'
-import { Interrupt } from './jumps.js'
 import { ScriptParser } from './parser.js'
 import { applyOptions } from './settings.js'
 import { type Dialect, ScriptSyntaxError, type StatementList } from './syntax.js'

@@ -1,7 +1,7 @@
 // Implements trap, wait, jobs and disown. There is no `fg` or `bg`, because a simulated process cannot be stopped.
 
-import { joinLines, shellQuote } from '../system/bytes.js'
-import { ProgramError, unsupported } from '../system/failures.js'
+import { joinLines, shellQuote } from '../system/byte-strings.js'
+import { ProgramError, unsupported } from '../system/errors.js'
 import { parseOptions } from '../system/options.js'
 import { signalName, signalNumber } from '../system/signals.js'
 import type { Interpreter } from './interpreter.js'

@@ -1,7 +1,7 @@
 // Applies a command's redirections (POSIX, Shell Command Language, 2.7), including bash's /dev/tcp.
 
 import { openConnection } from '../system/connections.js'
-import { errorCodeOf, ProgramError, strerror } from '../system/failures.js'
+import { errorCodeOf, ProgramError, strerror } from '../system/errors.js'
 import type { OpenMode } from '../system/open-files.js'
 import { type Stream, textStream } from '../system/streams.js'
 import { expandText, expandWords } from './expansion.js'

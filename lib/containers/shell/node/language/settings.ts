@@ -1,12 +1,12 @@
 // Implements set, shopt, umask and ulimit. An unimplemented option is rejected if it would change the meaning of a script.
 
-import { applyMode } from '../programs/files/modes.js'
-import { joinLines } from '../system/bytes.js'
-import { ProgramError, unsupported } from '../system/failures.js'
+import { applyMode } from '../programs/files/permissions.js'
+import { joinLines } from '../system/byte-strings.js'
+import { ProgramError, unsupported } from '../system/errors.js'
 import { parseOptions } from '../system/options.js'
-import { optionLetters } from './computed-values.js'
 import { listVariables } from './declarations.js'
 import type { Interpreter } from './interpreter.js'
+import { optionLetters } from './special-parameters.js'
 
 const setOptionNames = [...Object.values(optionLetters), 'pipefail', 'posix', 'history', 'histexpand', 'emacs', 'vi'].sort()
 const bashOnlyOptions = ['functrace', 'hashall', 'posix', 'history', 'histexpand', 'emacs']

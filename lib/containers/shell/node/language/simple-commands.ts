@@ -1,17 +1,17 @@
 // Runs simple commands, which consist of assignments and a call to a function, builtin or program (POSIX, Shell Command
 // Language, 2.9.1).
 
-import { quoteIfNeeded, shellQuote } from '../system/bytes.js'
+import { quoteIfNeeded, shellQuote } from '../system/byte-strings.js'
+import { errorCodeOf, ProgramError, strerror } from '../system/errors.js'
 import { ExecFailure, exec } from '../system/executables.js'
-import { errorCodeOf, ProgramError, strerror } from '../system/failures.js'
 import type { Process } from '../system/process.js'
 import { assign, type DeclarationArg, expandAssignment, expandDeclarationArgs } from './assignments.js'
 import { builtinOf, specialBuiltins } from './builtins.js'
 import { memoryBytesOf } from './compound-commands.js'
+import { ExitJump, ReturnJump } from './control-flow.js'
 import { declarationBuiltins, declare } from './declarations.js'
 import { expandText, expandWords } from './expansion.js'
 import type { Interpreter } from './interpreter.js'
-import { ExitJump, ReturnJump } from './jumps.js'
 import { ScriptParser } from './parser.js'
 import { withRedirections } from './redirections.js'
 import { type Command, type FunctionDefinition, literalOf, type SimpleCommand } from './syntax.js'

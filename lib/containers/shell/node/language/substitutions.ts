@@ -1,7 +1,7 @@
 // Implements command substitution, `$(...)`, which expands to a command's output, and process substitution, `<(...)`,
 // which expands to the path of a pipe.
 
-import { strerror } from '../system/failures.js'
+import { strerror } from '../system/errors.js'
 import { copyStream, readAll } from '../system/readers.js'
 import { Pipe } from '../system/streams.js'
 import type { Interpreter } from './interpreter.js'

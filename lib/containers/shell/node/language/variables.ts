@@ -1,8 +1,8 @@
 // Stores the variables of one shell in a stack of scopes. Their contents count towards the memory of the shell's process.
 
-import { copyString, lowerCase, upperCase } from '../system/bytes.js'
+import { copyString, lowerCase, upperCase } from '../system/byte-strings.js'
 import { type Process, stringOverheadBytes } from '../system/process.js'
-import { ScriptError } from './jumps.js'
+import { ScriptError } from './control-flow.js'
 
 export interface Variable {
   /** As in bash, a scalar value is stored under the key `0`. */

@@ -1,7 +1,7 @@
 // Parses the words of a script, including quotes, parameters and substitutions (POSIX, Shell Command Language, 2.2 and 2.6).
 
-import { expandEscapes } from '../system/bytes.js'
-import { unsupported } from '../system/failures.js'
+import { expandEscapes } from '../system/byte-strings.js'
+import { unsupported } from '../system/errors.js'
 import { type Dialect, type Parameter, ScriptSyntaxError, type StatementList, type Word, type WordPart } from './syntax.js'
 
 const nestingMax = 200

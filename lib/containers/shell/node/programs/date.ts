@@ -1,7 +1,7 @@
 // Implements date(1) on the cluster's clock, with strftime(3) formats and the date inputs that scripts commonly use.
 
 import { getOwn } from '../../../../runtime/std/index.js'
-import { ProgramError, unsupported, withErrorContext } from '../system/failures.js'
+import { ProgramError, unsupported, withErrorContext } from '../system/errors.js'
 import { parseOptions } from '../system/options.js'
 import type { Program } from '../system/process.js'
 

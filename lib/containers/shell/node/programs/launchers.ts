@@ -5,9 +5,9 @@
 // what the new root contains.
 
 import { mountNamespaceOf } from '../../../filesystem/index.js'
-import { expandEscapes, joinLines } from '../system/bytes.js'
+import { expandEscapes, joinLines } from '../system/byte-strings.js'
+import { ProgramError, withErrorContext } from '../system/errors.js'
 import { exec, findExecutable, spawn } from '../system/executables.js'
-import { ProgramError, withErrorContext } from '../system/failures.js'
 import { FileStream } from '../system/open-files.js'
 import { type ParsedOptions, parseDurationMs, parseOptions } from '../system/options.js'
 import { type Process, type Program, stringOverheadBytes } from '../system/process.js'

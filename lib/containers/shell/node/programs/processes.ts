@@ -1,14 +1,14 @@
 // Programs that list processes and send them signals: ps, kill, pgrep, pkill, killall and pidof.
 
 import { getOwn } from '../../../../runtime/std/index.js'
-import { baseName, joinLines, toByteString } from '../system/bytes.js'
-import { ProgramError, unsupported } from '../system/failures.js'
+import { baseName, joinLines, toByteString } from '../system/byte-strings.js'
+import { ProgramError, unsupported } from '../system/errors.js'
 import { type ParsedOptions, parseOptions } from '../system/options.js'
 import type { Process, Program } from '../system/process.js'
 import { readFile } from '../system/readers.js'
 import { Regex } from '../system/regex.js'
 import { parseSendableSignal, signalName, signalNames, signalNumber } from '../system/signals.js'
-import { readAccountNames, resolveAccountId } from './files/modes.js'
+import { readAccountNames, resolveAccountId } from './files/permissions.js'
 
 export interface ProcessInfo {
   readonly pid: number

@@ -2,8 +2,8 @@
 //
 // An empty file with the name of a known program represents that program, wherever it is linked or copied.
 
-import { baseName, fromByteString, toByteString } from './bytes.js'
-import { ProgramError, strerror, unsupported } from './failures.js'
+import { baseName, fromByteString, toByteString } from './byte-strings.js'
+import { ProgramError, strerror, unsupported } from './errors.js'
 import type { Process, Program } from './process.js'
 
 export const defaultPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'

@@ -5,8 +5,8 @@
 
 import { randomBytes } from 'node:crypto'
 import { type FileNode, FileTree, HostTree, type Inode } from '../../../filesystem/index.js'
-import { fromBuffer, toBuffer } from './bytes.js'
-import { systemError } from './failures.js'
+import { fromBuffer, toBuffer } from './byte-strings.js'
+import { systemError } from './errors.js'
 import type { Process } from './process.js'
 import { Device, nullStream, Pipe, Stream, streamChunkBytes } from './streams.js'
 

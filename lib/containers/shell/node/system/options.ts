@@ -2,7 +2,7 @@
 //
 // An option that the program has not declared terminates it with an error that names the option.
 
-import { ProgramError, unsupported } from './failures.js'
+import { ProgramError, unsupported } from './errors.js'
 
 export class ParsedOptions {
   readonly operands: string[] = []

@@ -5,8 +5,8 @@
 
 import type { Network } from '../../../../io/network/index.js'
 import type { ProgramInvocation, ShellRun } from '../../index.js'
-import type { OwnerClient } from '../owner-asks.js'
-import { ProgramError } from './failures.js'
+import type { OwnerClient } from '../owner-client.js'
+import { ProgramError } from './errors.js'
 import type { Process, Program } from './process.js'
 import type { Stream } from './streams.js'
 

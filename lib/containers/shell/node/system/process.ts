@@ -6,8 +6,8 @@
 
 import { setMaxListeners } from 'node:events'
 import type { FileStat, FileView } from '../../../filesystem/index.js'
-import { baseName, fromByteString, toByteString } from './bytes.js'
-import { errorCodeOf, ProcessKilled, ProgramError, strerror, systemError } from './failures.js'
+import { baseName, fromByteString, toByteString } from './byte-strings.js'
+import { errorCodeOf, ProcessKilled, ProgramError, strerror, systemError } from './errors.js'
 import { type OpenMode, openFile } from './open-files.js'
 import type { ProcessHost, ProcessSession, ProcessTable } from './process-table.js'
 import { nonFatalSignals, signalNumber } from './signals.js'

@@ -1,6 +1,6 @@
 // Functions with which programs read their input in chunks, by line or all at once. Buffered input counts towards the process's memory.
 
-import { strerror, withErrorContext } from './failures.js'
+import { strerror, withErrorContext } from './errors.js'
 import { type Process, stringOverheadBytes } from './process.js'
 import type { Stream } from './streams.js'
 

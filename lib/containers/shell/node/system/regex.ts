@@ -4,7 +4,7 @@
 // block the thread. For the same reason, back-references within an expression are not supported.
 
 import { RE2JS } from 're2js'
-import { ProgramError, unsupported } from './failures.js'
+import { ProgramError, unsupported } from './errors.js'
 
 export interface RegexMatch {
   readonly start: number

@@ -1,6 +1,6 @@
 // The names and numbers of signals on x86 Linux.
 
-import { ProgramError, unsupported } from './failures.js'
+import { ProgramError, unsupported } from './errors.js'
 
 export const signalNames: readonly string[] = (
   'EXIT HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT STOP TSTP TTIN TTOU URG XCPU XFSZ ' +

@@ -4,7 +4,7 @@
 // An aborted read consumes no data. A pipe has a bounded buffer, and its writer waits while the buffer is full.
 
 import type { ShellTerminal } from '../terminal/terminal.js'
-import { systemError } from './failures.js'
+import { systemError } from './errors.js'
 
 export const streamChunkBytes = 64 << 10
 

@@ -8,7 +8,7 @@ import { formatProbeReport } from '../../../../chaos/probe/index.js'
 import { getOwn } from '../../../../runtime/std/index.js'
 import { textLengthMax } from '../../../actions/index.js'
 import { formatDurationUs } from '../../../views/index.js'
-import type { DashboardState } from '../../play.js'
+import type { DashboardState } from '../../dashboard-state.js'
 import { usePolling } from '../polling.js'
 import type { View } from '../view.js'
 import {

@@ -2,9 +2,9 @@
 
 import { type Signal, useSignal } from '@preact/signals'
 import { buildLoadCharts, type Chart, type ChartMarker, formatChartValue } from '../../../views/index.js'
-import { useThrottled } from '../../calm.js'
 import { formatDisplayTime } from '../../clock.js'
-import type { DashboardState } from '../../play.js'
+import type { DashboardState } from '../../dashboard-state.js'
+import { useThrottled } from '../../throttled-signal.js'
 import type { View } from '../view.js'
 
 const second = 1_000_000

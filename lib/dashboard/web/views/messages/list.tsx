@@ -3,10 +3,10 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { compileMessageFilter, describeMessage, formatDurationUs, type MessageFilter } from '../../../views/index.js'
-import { useThrottled } from '../../calm.js'
 import { formatDisplayTime } from '../../clock.js'
-import type { DashboardState } from '../../play.js'
-import { visibleSpan } from './time.js'
+import type { DashboardState } from '../../dashboard-state.js'
+import { useThrottled } from '../../throttled-signal.js'
+import { visibleSpan } from './time-range.js'
 
 const listedMax = 200
 

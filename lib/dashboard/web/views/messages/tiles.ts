@@ -5,8 +5,8 @@
 import type { MessageRecord } from '../../../../runtime/trace/index.js'
 import type { ClusterHistory } from '../../../cluster-history/index.js'
 import { type Arrow, arrowsOf, type LaneIndexes, strokesOf, type TimeSpan } from '../../../views/index.js'
-import type { Colours, DiagramGeometry } from './ground.js'
-import { xOf } from './ground.js'
+import type { Colours, DiagramGeometry } from './geometry.js'
+import { xOf } from './geometry.js'
 import { type CanvasContext, paintStrokes } from './painter.js'
 
 const columnPx = 2

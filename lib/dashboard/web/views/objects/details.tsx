@@ -18,10 +18,10 @@ import {
 } from '../../../views/index.js'
 import { formatDisplayTime } from '../../clock.js'
 import { ConsoleButtons } from '../../console/consoles.js'
-import { LazyFaultForm } from '../../more-faults.js'
-import type { DashboardState } from '../../play.js'
-import { followObject } from '../messages/tools.js'
-import { WorkloadActions } from './workload.js'
+import type { DashboardState } from '../../dashboard-state.js'
+import { LazyFaultForm } from '../../lazy-fault-form.js'
+import { followObject } from '../messages/toolbar.js'
+import { WorkloadActions } from './workload-actions.js'
 
 interface DetailsProps {
   readonly dashboard: DashboardState

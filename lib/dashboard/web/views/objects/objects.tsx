@@ -12,12 +12,12 @@ import {
   type ObjectRow,
   type ObjectRowOptions
 } from '../../../views/index.js'
-import { useThrottled } from '../../calm.js'
 import { formatDisplayTime } from '../../clock.js'
+import type { DashboardState } from '../../dashboard-state.js'
 import { examples } from '../../examples.js'
-import { VirtualList } from '../../long-list.js'
-import type { DashboardState } from '../../play.js'
 import { useProblems } from '../../problems.js'
+import { useThrottled } from '../../throttled-signal.js'
+import { VirtualList } from '../../virtual-list.js'
 import type { View } from '../view.js'
 import { ObjectDetails } from './details.js'
 

@@ -2,10 +2,10 @@
 
 import { formatCount } from '../../../../runtime/std/index.js'
 import { type Ballot, type Campaign, findCampaigns, formatDurationUs, memberName, type VotingRound } from '../../../views/index.js'
-import { useThrottled } from '../../calm.js'
 import { formatDisplayTime } from '../../clock.js'
-import type { DashboardState } from '../../play.js'
-import { playbackDriver } from './course.js'
+import type { DashboardState } from '../../dashboard-state.js'
+import { useThrottled } from '../../throttled-signal.js'
+import { playbackDriver } from './time-drivers.js'
 
 const displayedMax = 12
 

@@ -3,7 +3,7 @@
 import { useEffect, useMemo, useRef } from 'preact/hooks'
 import type { Action } from '../../../actions/index.js'
 import { captionOf, type RaftStep, type Ring as RingModel, ringAt, stepAt, tourAt } from '../../../views/index.js'
-import type { DashboardState } from '../../play.js'
+import type { DashboardState } from '../../dashboard-state.js'
 import { restartTour, tourProgress } from '../../tour-state.js'
 import type { View } from '../view.js'
 import { Campaigns } from './campaigns.js'

@@ -4,7 +4,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { formatCount } from '../../../../runtime/std/index.js'
 import type { Action } from '../../../actions/index.js'
 import type { RingMember, RingMessage, Ring as RingModel } from '../../../views/index.js'
-import { interpolate, layOutMembers, type Point, pathBetween, type RingLayout, type Size, separateLabels } from './places.js'
+import { interpolate, layOutMembers, type Point, pathBetween, type RingLayout, type Size, separateLabels } from './ring-layout.js'
 
 interface RingProps {
   readonly ring: RingModel

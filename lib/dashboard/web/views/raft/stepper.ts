@@ -2,9 +2,9 @@
 
 import type { Action } from '../../../actions/index.js'
 import { findAdjacentStep } from '../../../views/index.js'
-import type { DashboardState, TimeDriver } from '../../play.js'
+import type { DashboardState, TimeDriver } from '../../dashboard-state.js'
 import { tourProgress } from '../../tour-state.js'
-import { playbackDriver, stepDriver, tourDriver } from './course.js'
+import { playbackDriver, stepDriver, tourDriver } from './time-drivers.js'
 
 const autoplaySpeedMax = 0.25 // Above this speed, we assume that the user does not want to follow individual messages.
 

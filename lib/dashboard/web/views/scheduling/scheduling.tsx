@@ -9,9 +9,9 @@ import {
   recentlyScheduledPods,
   type SchedulingReport
 } from '../../../views/index.js'
-import { useThrottled } from '../../calm.js'
 import { formatDisplayTime } from '../../clock.js'
-import type { DashboardState } from '../../play.js'
+import type { DashboardState } from '../../dashboard-state.js'
+import { useThrottled } from '../../throttled-signal.js'
 import type { View } from '../view.js'
 
 function Scheduling({ dashboard }: { readonly dashboard: DashboardState }) {

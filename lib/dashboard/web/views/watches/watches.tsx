@@ -3,9 +3,9 @@
 import { useSignal } from '@preact/signals'
 import { formatCount } from '../../../../runtime/std/index.js'
 import { areAllApiserversDown, formatDurationUs, isStuck, type WatchedResource, type Watcher, watchesAt } from '../../../views/index.js'
-import { useThrottled } from '../../calm.js'
 import { formatDisplayTime } from '../../clock.js'
-import type { DashboardState } from '../../play.js'
+import type { DashboardState } from '../../dashboard-state.js'
+import { useThrottled } from '../../throttled-signal.js'
 import type { View } from '../view.js'
 
 const watchersMax = 12 // The number of watchers listed for each kind until the user expands the list.

@@ -7,10 +7,9 @@
 
 import type { Socket } from 'node:net'
 import type { OutgoingHeaders } from '../../../sockets/index.js'
+import type { BodyBytes } from '../chunked-bytes.js'
 import { type BodyBudget, type ExchangeEvents, largeBodyBytes } from '../exchange.js'
-import type { BodyBytes } from '../parts.js'
 import { Http2Exchange, type StreamTransport } from './exchange.js'
-import { HpackDecoder, tableBytesMax } from './field-decoder.js'
 import { FrameReader } from './frame-reader.js'
 import {
   errorCodes,
@@ -27,7 +26,8 @@ import {
   uint32Frame,
   windowMax
 } from './frames.js'
-import { encodeHeaderBlock, withEmptyTable } from './head-writer.js'
+import { HpackDecoder, tableBytesMax } from './hpack-decoder.js'
+import { encodeHeaderBlock, withEmptyTable } from './hpack-encoder.js'
 import { Outbox } from './outbox.js'
 import { RequestHead } from './request-head.js'
 import { ResetStreams } from './reset-streams.js'

@@ -21,8 +21,8 @@ import {
 import { endToEndHeaders } from '../../../sockets/index.js'
 import type { HttpRelayRequest, HttpRelayResult } from '../../index.js'
 import type { Exchange } from '../exchange.js'
-import { spdyTranslationFor } from './translation.js'
 import { UpgradeExchange } from './upgrade-exchange.js'
+import { spdyTranslationFor } from './web-socket-to-spdy.js'
 
 /** Upstream reads the same amount of a kubelet's error response. */
 const unrelayedBodyBytesMax = 50_000

@@ -8,7 +8,7 @@ import type { Duplex } from 'node:stream'
 import type { OutgoingHeaders } from '../../../sockets/index.js'
 import { type ExchangeEvents, Http1Exchange } from '../exchange.js'
 import { createResponseOnSocket, switchProtocols } from '../upgrade-offer.js'
-import { WebSocketResponse } from './messages.js'
+import { WebSocketResponse } from './web-socket-response.js'
 
 export class UpgradeExchange extends Http1Exchange {
   readonly request: IncomingMessage

@@ -3,12 +3,12 @@
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { RequestedStreams } from '../../index.js'
-import { type CommandSession, commandProtocols } from './conversation.js'
-import { forwardChannels, forwardStreams, type PortForwardTarget } from './forwarding.js'
-import { SpdyCommandSession } from './spdy-conversation.js'
+import { type CommandSession, commandProtocols } from './command-session.js'
+import { forwardChannels, forwardStreams, type PortForwardTarget } from './port-forward.js'
+import { SpdyCommandSession } from './spdy-command-session.js'
 import type { UpgradeExchange } from './upgrade-exchange.js'
 import { acceptWebSocket } from './web-socket.js'
-import { WebSocketCommandSession } from './web-socket-conversation.js'
+import { WebSocketCommandSession } from './web-socket-command-session.js'
 
 export const portForwardProtocol = 'portforward.k8s.io'
 export const tunnelProtocol = `SPDY/3.1+${portForwardProtocol}` // kubectl requests this protocol since 1.31.

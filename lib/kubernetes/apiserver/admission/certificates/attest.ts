@@ -2,9 +2,9 @@
 
 import type { ClusterTrustBundle } from '../../../kinds/index.js'
 import { deepEqual, field } from '../../../object/index.js'
+import { admissionForbidden } from '../forbidden-errors.js'
 import type { AdmissionPlugin } from '../plugin.js'
 import { withoutGcFields } from '../plugins/role-escalation.js'
-import { admissionForbidden } from '../refusal.js'
 import { isAllowedForSigner } from './approval.js'
 
 export const clusterTrustBundleAttest: AdmissionPlugin = {

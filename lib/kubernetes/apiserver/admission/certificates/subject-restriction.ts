@@ -2,8 +2,8 @@
 
 import { type CertificateSigningRequest, parseCertificateRequest } from '../../../kinds/index.js'
 import { mastersGroup } from '../../authentication/user.js'
+import { admissionForbidden } from '../forbidden-errors.js'
 import type { AdmissionPlugin } from '../plugin.js'
-import { admissionForbidden } from '../refusal.js'
 
 const clientSigner = 'kubernetes.io/kube-apiserver-client'
 

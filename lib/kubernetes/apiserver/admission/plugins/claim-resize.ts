@@ -2,7 +2,7 @@
 
 import { type PersistentVolumeClaim, type StorageClass, storageClassKind, storageClassNameOf } from '../../../kinds/index.js'
 import { compareQuantities, errors, quantity } from '../../../object/index.js'
-import { cachedEntry } from '../../storage/lookup.js'
+import { cachedEntry } from '../../storage/cache-lookup.js'
 import type { AdmissionPlugin } from '../plugin.js'
 
 export const claimResize: AdmissionPlugin = {

@@ -1,8 +1,8 @@
 // This plugin rejects new custom objects while their CRD is terminating. The creating transaction also compares the
 // CRD's revision, so that no object outlives its CRD.
 
+import { admissionForbidden } from '../forbidden-errors.js'
 import type { AdmissionPlugin } from '../plugin.js'
-import { admissionForbidden } from '../refusal.js'
 
 const none: readonly never[] = []
 

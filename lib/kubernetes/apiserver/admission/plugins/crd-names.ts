@@ -6,10 +6,10 @@
 import { ask } from '../../../../runtime/actor/index.js'
 import type { CustomResourceDefinition } from '../../../kinds/index.js'
 import { type ApiObject, formatTime, type ManagedFieldsEntry, updateManagedFields } from '../../../object/index.js'
-import type { Scheme } from '../../apply/versions.js'
+import type { Scheme } from '../../apply/cross-version-ownership.js'
 import { computeCrdStatus } from '../../crd/crd-reconciler.js'
 import type { Resource } from '../../resources/catalogue.js'
-import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
+import { freshTimeoutMs } from '../../storage/watch-cache/reflector.js'
 import type { AdmissionPlugin } from '../plugin.js'
 
 const none: readonly never[] = []

@@ -1,7 +1,7 @@
 // The DefaultIngressClass plugin assigns the default class to an Ingress that specifies none.
 
 import { type Ingress, ingressClassKind } from '../../../kinds/index.js'
-import { findDefaultName } from '../../storage/lookup.js'
+import { findDefaultName } from '../../storage/cache-lookup.js'
 import type { AdmissionPlugin } from '../plugin.js'
 
 export const defaultIngressClass: AdmissionPlugin = {

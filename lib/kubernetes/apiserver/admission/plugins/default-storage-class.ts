@@ -1,7 +1,7 @@
 // The DefaultStorageClass plugin assigns the default class to a claim that specifies none.
 
 import { type PersistentVolumeClaim, storageClassKind, storageClassNameOf } from '../../../kinds/index.js'
-import { findDefaultName } from '../../storage/lookup.js'
+import { findDefaultName } from '../../storage/cache-lookup.js'
 import type { AdmissionPlugin } from '../plugin.js'
 
 const annotations = ['storageclass.kubernetes.io/is-default-class', 'storageclass.beta.kubernetes.io/is-default-class']

@@ -4,7 +4,7 @@
 import { getOwn } from '../../../../runtime/std/index.js'
 import { namespaceKind, type ResourceClaim, type ResourceClaimTemplate } from '../../../kinds/index.js'
 import { type ApiObject, errors, field } from '../../../object/index.js'
-import { findEntry } from '../../storage/lookup.js'
+import { findEntry } from '../../storage/cache-lookup.js'
 import type { AdmissionPlugin } from '../plugin.js'
 
 const label = 'resource.kubernetes.io/admin-access'

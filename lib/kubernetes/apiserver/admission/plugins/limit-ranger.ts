@@ -12,10 +12,10 @@ import {
 } from '../../../kinds/index.js'
 import { compareQuantities, formatQuantity, type Quantity, quantity } from '../../../object/index.js'
 import { podLimits, podRequests } from '../../../usage/index.js'
-import { entriesOf } from '../../storage/lookup.js'
+import { entriesOf } from '../../storage/cache-lookup.js'
 import type { CacheReader } from '../../storage/storage.js'
+import { admissionForbidden } from '../forbidden-errors.js'
 import type { Admission, AdmissionPlugin } from '../plugin.js'
-import { admissionForbidden } from '../refusal.js'
 
 export const limitRanger: AdmissionPlugin = {
   name: 'LimitRanger',

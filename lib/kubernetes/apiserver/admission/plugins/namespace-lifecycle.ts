@@ -7,12 +7,12 @@
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import { namespaceKind } from '../../../kinds/index.js'
 import { errors, type StatusError } from '../../../object/index.js'
-import { cachedEntry } from '../../storage/lookup.js'
+import { cachedEntry } from '../../storage/cache-lookup.js'
 import type { CacheReader } from '../../storage/storage.js'
 import type { CacheEntry } from '../../storage/watch-cache/entry.js'
-import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
+import { freshTimeoutMs } from '../../storage/watch-cache/reflector.js'
+import { admissionForbidden } from '../forbidden-errors.js'
 import type { Admission, AdmissionPlugin, TxnPart } from '../plugin.js'
-import { admissionForbidden } from '../refusal.js'
 
 const immortalNamespaces = ['default', 'kube-system', 'kube-public']
 

@@ -4,8 +4,8 @@
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { semanticEqual } from '../../../object/index.js'
 import { type AuthorizationAttributes, decide } from '../../authorization/authorizer.js'
+import { admissionForbidden } from '../forbidden-errors.js'
 import type { AdmissionPlugin } from '../plugin.js'
-import { admissionForbidden } from '../refusal.js'
 
 export const ownerReferences: AdmissionPlugin = {
   name: 'OwnerReferencesPermissionEnforcement',

@@ -7,9 +7,9 @@
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import { podKind } from '../../../kinds/index.js'
-import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
+import { freshTimeoutMs } from '../../storage/watch-cache/reflector.js'
+import { admissionForbidden } from '../forbidden-errors.js'
 import type { Admission, AdmissionPlugin, PluginContext } from '../plugin.js'
-import { admissionForbidden } from '../refusal.js'
 
 /**
  * This allows 50,000 pods, plus a rollout's 25% surge and its terminating pods. Each thread that watches pods must hold

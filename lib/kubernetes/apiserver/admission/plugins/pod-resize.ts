@@ -5,10 +5,10 @@ import type { Flow } from '../../../../runtime/actor/index.js'
 import { type Node, nodeKind, type Pod, type ResourceRequirements } from '../../../kinds/index.js'
 import { field, milliValue, quantity, StatusError, sameQuantities, unitValue } from '../../../object/index.js'
 import { podTotals } from '../../../usage/index.js'
-import { findEntry } from '../../storage/lookup.js'
+import { findEntry } from '../../storage/cache-lookup.js'
 import type { CacheReader } from '../../storage/storage.js'
+import { admissionForbidden } from '../forbidden-errors.js'
 import type { Admission, AdmissionPlugin } from '../plugin.js'
-import { admissionForbidden } from '../refusal.js'
 
 // A resize is the only pod update that can require a node feature.
 const handles: AdmissionPlugin['handles'] = [{ operations: ['UPDATE'], group: '', resources: ['pods/resize'] }]

@@ -4,7 +4,7 @@
 import { getOwn } from '../../../../runtime/std/index.js'
 import { nodeKind, type Pod } from '../../../kinds/index.js'
 import type { ApiObject } from '../../../object/index.js'
-import { findEntry } from '../../storage/lookup.js'
+import { findEntry } from '../../storage/cache-lookup.js'
 import type { AdmissionPlugin } from '../plugin.js'
 
 const topologyLabels = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/region']

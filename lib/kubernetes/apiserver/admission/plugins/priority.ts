@@ -2,10 +2,10 @@
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { defaultPreemptionPolicy, type Pod, type PriorityClass, priorityClassKind, systemPriorityClasses } from '../../../kinds/index.js'
-import { entriesOf, findEntry, memoizePerEntry } from '../../storage/lookup.js'
+import { entriesOf, findEntry, memoizePerEntry } from '../../storage/cache-lookup.js'
 import type { CacheReader } from '../../storage/storage.js'
+import { admissionForbidden, podForbidden } from '../forbidden-errors.js'
 import type { Admission, AdmissionPlugin } from '../plugin.js'
-import { admissionForbidden, podForbidden } from '../refusal.js'
 
 const group = 'scheduling.k8s.io'
 

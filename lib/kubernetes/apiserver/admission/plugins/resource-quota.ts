@@ -10,11 +10,11 @@ import { deviceClassKind, podKind, type ResourceQuota, resourceQuotaKind } from 
 import { names } from '../../../names/index.js'
 import { type ApiObject, addQuantities, compareQuantities, formatQuantity, quantity, subtractQuantities } from '../../../object/index.js'
 import { describeMissingResources, extendedUsageOf, matchesQuotaScopes, type Usage, usageOf } from '../../../usage/index.js'
-import { cachedEntry, entriesOf } from '../../storage/lookup.js'
+import { cachedEntry, entriesOf } from '../../storage/cache-lookup.js'
 import type { CacheEntry } from '../../storage/watch-cache/entry.js'
-import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
+import { freshTimeoutMs } from '../../storage/watch-cache/reflector.js'
+import { admissionForbidden } from '../forbidden-errors.js'
 import type { Admission, AdmissionPlugin, PluginContext, TxnPart } from '../plugin.js'
-import { admissionForbidden } from '../refusal.js'
 
 export const resourceQuota: AdmissionPlugin = {
   name: 'ResourceQuota',

@@ -8,7 +8,7 @@ import { type ApiObject, deepEqual, errors, type StatusError } from '../../../ob
 import { mastersGroup } from '../../authentication/user.js'
 import { type AuthorizationAttributes, decide } from '../../authorization/authorizer.js'
 import { combinationsOf, describeRules, findUncoveredRules, quotedList } from '../../authorization/rbac/rule-match.js'
-import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
+import { freshTimeoutMs } from '../../storage/watch-cache/reflector.js'
 import type { Admission, AdmissionPlugin, PluginContext } from '../plugin.js'
 
 const group = 'rbac.authorization.k8s.io'

@@ -4,10 +4,10 @@ import type { Flow } from '../../../../runtime/actor/index.js'
 import { getOwn } from '../../../../runtime/std/index.js'
 import { type Pod, type RuntimeClass, runtimeClassKind } from '../../../kinds/index.js'
 import { field, sameQuantities, semanticEqual } from '../../../object/index.js'
-import { findEntry } from '../../storage/lookup.js'
+import { findEntry } from '../../storage/cache-lookup.js'
 import type { CacheReader } from '../../storage/storage.js'
+import { podForbidden } from '../forbidden-errors.js'
 import type { AdmissionPlugin } from '../plugin.js'
-import { podForbidden } from '../refusal.js'
 
 export const runtimeClass: AdmissionPlugin = {
   name: 'RuntimeClass',

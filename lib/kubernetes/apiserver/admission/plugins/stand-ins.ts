@@ -6,11 +6,11 @@ import type { Gates } from '../../../gates/index.js'
 import { type CertificateSigningRequest, type Node, parseCertificateRequest } from '../../../kinds/index.js'
 import { isKabukiNodeName, standInLabel } from '../../../names/index.js'
 import { nodeOfUser } from '../../authorization/node/node-authorizer.js'
-import { recordCsrSourceAddress } from '../../real-nodes/serving-request.js'
+import { recordCsrSourceAddress } from '../../real-nodes/serving-csr-approval.js'
 import { isStandInTaintEnabled, needsStandInTaint, withStandInTaint } from '../../real-nodes/stand-in-taint.js'
 import { checkKubeletVersionSkew } from '../../real-nodes/version-skew.js'
+import { admissionForbidden } from '../forbidden-errors.js'
 import type { Admission, AdmissionPlugin } from '../plugin.js'
-import { admissionForbidden } from '../refusal.js'
 
 export const standIns: AdmissionPlugin = {
   name: 'StandIns',

@@ -10,17 +10,17 @@ import {
   mutatingAdmissionPolicyKind
 } from '../../../kinds/index.js'
 import type { ApiObject } from '../../../object/index.js'
-import { memoizePerEntry } from '../../storage/lookup.js'
+import { memoizePerEntry } from '../../storage/cache-lookup.js'
 import { type AdmissionAttributes, attributesOf, isExempt, type ResourceIdentity } from '../attributes.js'
 import { evaluateConditions, evaluateWithAuthorizer, subjectOf } from '../expressions.js'
+import { admissionForbidden } from '../forbidden-errors.js'
 import type { Admission, AdmissionPlugin, PluginContext } from '../plugin.js'
-import { admissionForbidden } from '../refusal.js'
-import { convertObjects } from '../webhooks/calling.js'
+import { convertObjects } from '../webhooks/invocation.js'
 import { replaceObject } from '../webhooks/mutating.js'
+import { boundPolicies } from './compiled-policy.js'
+import { findNamespaceObject, matchResources } from './match-resources.js'
 import { applyMutation, type CompiledMutatingPolicy, compileMutatingPolicy } from './mutation.js'
 import { checkParamKind, collectParams } from './parameters.js'
-import { boundPolicies } from './policy.js'
-import { findNamespaceObject, matchResources } from './scope.js'
 
 type Binding = MutatingAdmissionPolicyBinding
 

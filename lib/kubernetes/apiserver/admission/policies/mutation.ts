@@ -13,7 +13,7 @@ import {
 } from '../../../cel/index.js'
 import type { MutatingAdmissionPolicy } from '../../../kinds/index.js'
 import { type ApiObject, applyJsonPatch, atomicPathsIn, checkApplySchema, type Json, mergeApplied } from '../../../object/index.js'
-import type { Scheme } from '../../apply/versions.js'
+import type { Scheme } from '../../apply/cross-version-ownership.js'
 import type { CacheEntry } from '../../storage/watch-cache/entry.js'
 import { type CompiledCondition, compileConditions } from '../expressions.js'
 

@@ -3,10 +3,10 @@
 import type { Flow } from '../../../../runtime/actor/index.js'
 import type { ParamRef, ValidatingAdmissionPolicy } from '../../../kinds/index.js'
 import { type ApiObject, matchesLabels, selectorOf } from '../../../object/index.js'
-import type { EgressContext } from '../../remote/call.js'
+import type { EgressContext } from '../../remote/https-client.js'
 import { convertEntries, objectInVersion } from '../../request/conversion.js'
 import type { Resource } from '../../resources/catalogue.js'
-import { entriesOf, findEntry } from '../../storage/lookup.js'
+import { entriesOf, findEntry } from '../../storage/cache-lookup.js'
 import type { CacheEntry } from '../../storage/watch-cache/entry.js'
 
 type ParamKind = ValidatingAdmissionPolicy['spec']['paramKind']

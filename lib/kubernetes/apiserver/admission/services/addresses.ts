@@ -6,7 +6,7 @@ import { type IPAddress, ipAddressKind, type Service, type ServiceCIDR, serviceC
 import { defaultServiceCidrName } from '../../../names/index.js'
 import { formatTime, isBeingDeleted, isConditionTrue } from '../../../object/index.js'
 import { makeUid } from '../../resources/uid.js'
-import { entriesOf } from '../../storage/lookup.js'
+import { entriesOf } from '../../storage/cache-lookup.js'
 import type { CacheReader } from '../../storage/storage.js'
 import type { PluginContext } from '../plugin.js'
 import { type Cidr, parseCidr } from './cidr.js'

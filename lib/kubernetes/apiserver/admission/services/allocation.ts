@@ -10,7 +10,7 @@ import { familyOf, formatIp, integerBelow, parseIp } from '../../../../runtime/s
 import type { StoreOp } from '../../../../store/storage/index.js'
 import { initIpFamilies, type Service } from '../../../kinds/index.js'
 import { type ApiObject, cloneJson, errors, type FieldError, field } from '../../../object/index.js'
-import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
+import { freshTimeoutMs } from '../../storage/watch-cache/reflector.js'
 import type { Admission, AdmissionPlugin, PluginContext, TxnPart } from '../plugin.js'
 import { addressPrefix, encodeIpAddress, familiesOf, isAddressTaken, readyRanges } from './addresses.js'
 import { addressAt, type Cidr } from './cidr.js'

@@ -6,7 +6,7 @@
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { type Service, serviceKind } from '../../../kinds/index.js'
-import { entriesOf, memoizePerEntry } from '../../storage/lookup.js'
+import { entriesOf, memoizePerEntry } from '../../storage/cache-lookup.js'
 import type { PluginContext, TxnPart } from '../plugin.js'
 
 /** The key differs from `servicenodeports`, which a kube-apiserver on the same etcd would read as its own. */

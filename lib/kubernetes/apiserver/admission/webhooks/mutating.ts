@@ -20,8 +20,8 @@ import { convertObject } from '../../request/conversion.js'
 import { checkObject, type ExpectedType, expectedTypeOf } from '../../request/decoding.js'
 import { type AdmissionAttributes, attributesOf, type ResourceIdentity } from '../attributes.js'
 import type { AdmissionPlugin, PluginContext } from '../plugin.js'
-import { type CompiledWebhook, convertObjects, hooksOf, invocationOf, invokeWebhook, isSubjectToWebhooks } from './calling.js'
-import type { WebhookResponse } from './review.js'
+import type { WebhookResponse } from './admission-review.js'
+import { type CompiledWebhook, convertObjects, hooksOf, invocationOf, invokeWebhook, isSubjectToWebhooks } from './invocation.js'
 
 /** The state that is carried from the first round of admission to the second. */
 interface ReinvocationState {

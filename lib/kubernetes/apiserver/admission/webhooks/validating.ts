@@ -4,7 +4,7 @@ import type { Flow } from '../../../../runtime/actor/index.js'
 import { validatingWebhookConfigurationKind } from '../../../kinds/index.js'
 import { type AdmissionAttributes, attributesOf } from '../attributes.js'
 import type { AdmissionPlugin, PluginContext } from '../plugin.js'
-import { convertObjects, hooksOf, invocationOf, invokeWebhook, isSubjectToWebhooks, type WebhookInvocation } from './calling.js'
+import { convertObjects, hooksOf, invocationOf, invokeWebhook, isSubjectToWebhooks, type WebhookInvocation } from './invocation.js'
 
 export const validatingWebhooks: AdmissionPlugin = {
   name: 'ValidatingAdmissionWebhook',

@@ -4,7 +4,7 @@
 import { cryptoPort } from '../../../../io/crypto/index.js'
 import { ask, type Flow, sleep } from '../../../../runtime/actor/index.js'
 import type { ServerContext } from '../../context/context.js'
-import { getFromConfiguredServer } from '../../remote/configured.js'
+import { getFromConfiguredServer } from '../../remote/configured-server-client.js'
 import { parseUrl } from '../../remote/url.js'
 import type { IssuerSettings } from '../configuration.js'
 

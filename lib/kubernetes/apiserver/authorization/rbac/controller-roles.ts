@@ -2,7 +2,7 @@
 // plugin/pkg/auth/authorizer/rbac/bootstrappolicy/controller_policy.go. Each entry becomes a ClusterRole
 // `system:controller:NAME`, bound to the service account NAME in kube-system.
 
-import { before, events, type RulesByRole, rule, when } from './role-rows.js'
+import { before, events, type RulesByRole, rule, when } from './rule-builders.js'
 
 const discovery = 'discovery.k8s.io'
 const certificates = 'certificates.k8s.io'

@@ -8,7 +8,7 @@ import { type Binding, type ClusterRole, type PolicyRule, type Role, rbacGroup, 
 import type { ApiObject } from '../../../object/index.js'
 import { controllerRoleRules } from './controller-roles.js'
 import { aggregatedRoleRules, clusterRoleRules, namespacedRoleRules } from './default-roles.js'
-import { enabledRules, events, type RulesByRole, rule, when } from './role-rows.js'
+import { enabledRules, events, type RulesByRole, rule, when } from './rule-builders.js'
 
 export interface RbacPolicy {
   readonly clusterRoles: readonly ClusterRole[]

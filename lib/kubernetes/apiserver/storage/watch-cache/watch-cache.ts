@@ -1,6 +1,6 @@
 // The watch cache holds every object in the store at one revision, and the recent events of each kind.
 //
-// Its objects and histories match the store exactly at `revision`, and each event appears once and in order. `feed.ts`
+// Its objects and histories match the store exactly at `revision`, and each event appears once and in order. `reflector.ts`
 // keeps it up to date. Each cacher's history is limited to `historyEventsMax` events and `historyBytesMax` bytes, and
 // all histories together to `allHistoryBytesMax`.
 //

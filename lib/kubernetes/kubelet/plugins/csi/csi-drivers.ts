@@ -14,7 +14,7 @@ import type { Gates } from '../../../gates/index.js'
 import type { CSIDriver, SecretReference } from '../../../kinds/index.js'
 import { attachmentName, hexHash, requiresAttach, uniqueVolumeName } from '../../../volumes/index.js'
 import { requestToken } from '../../inputs/pod-inputs.js'
-import { PluginClient, type PluginMethod } from '../calls.js'
+import { PluginClient, type PluginMethod } from '../plugin-client.js'
 import type { KubeletPlugin, PluginHandler } from '../registry.js'
 import { CsiNodeInfoWriter } from './csi-node.js'
 import {
@@ -36,7 +36,7 @@ import {
   podInfoAttributes,
   shouldApplyFsGroup,
   validateLifecycleMode
-} from './volume-order.js'
+} from './volume-spec.js'
 
 export interface CsiDriversOptions {
   readonly ctx: ClientContext

@@ -13,8 +13,8 @@ import type { ClientContext } from '../../../client/index.js'
 import { isProvidedByClaim } from '../../../devices/index.js'
 import type { Container, Pod } from '../../../kinds/index.js'
 import { parseManifests } from '../../static-pods/manifests.js'
-import { PluginClient } from '../calls.js'
 import { cdiEnvironment } from '../cdi.js'
+import { PluginClient } from '../plugin-client.js'
 import type { KubeletPlugin, PluginHandler } from '../registry.js'
 import {
   type ContainerAllocateResponse,

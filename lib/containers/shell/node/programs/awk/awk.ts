@@ -1,7 +1,7 @@
 // Implements awk(1), which applies a program's rules to each input record. `for (key in array)` iterates in insertion order.
 
-import { compareBytes, expandEscapes } from '../../system/bytes.js'
-import { ProgramError, withErrorContext } from '../../system/failures.js'
+import { compareBytes, expandEscapes } from '../../system/byte-strings.js'
+import { ProgramError, withErrorContext } from '../../system/errors.js'
 import { parseOptions } from '../../system/options.js'
 import type { Process, Program } from '../../system/process.js'
 import { readFile } from '../../system/readers.js'

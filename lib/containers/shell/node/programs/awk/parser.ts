@@ -1,7 +1,7 @@
 // Parses an awk(1) program according to the POSIX grammar.
 
-import { expandEscapes } from '../../system/bytes.js'
-import { ProgramError } from '../../system/failures.js'
+import { expandEscapes } from '../../system/byte-strings.js'
+import { ProgramError } from '../../system/errors.js'
 
 export type AwkExpression =
   | { readonly kind: 'value'; readonly value: string | number }

@@ -1,9 +1,9 @@
 // The state of a running awk program: its variables and arrays, the current record and its fields, and its open files and commands.
 
-import { copyString } from '../../system/bytes.js'
+import { copyString } from '../../system/byte-strings.js'
+import { ProgramError, unsupported } from '../../system/errors.js'
 import { spawn } from '../../system/executables.js'
-import { ProgramError, unsupported } from '../../system/failures.js'
-import { conversionPattern, formatFloat, formatInteger, formatText, parseConversion } from '../../system/formats.js'
+import { conversionPattern, formatFloat, formatInteger, formatText, parseConversion } from '../../system/printf-conversions.js'
 import { type Process, stringOverheadBytes } from '../../system/process.js'
 import { readLine } from '../../system/readers.js'
 import { Regex, withControlEscapes } from '../../system/regex.js'

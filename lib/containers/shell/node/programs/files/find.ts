@@ -1,15 +1,15 @@
 // Implements find(1), with the tests and actions that scripts commonly use. Directory entries are visited in sorted order.
 
 import { getOwn } from '../../../../../runtime/std/index.js'
-import { baseName, expandEscapes, toByteString } from '../../system/bytes.js'
+import { baseName, expandEscapes, toByteString } from '../../system/byte-strings.js'
+import { ProgramError, unsupported, withErrorContext } from '../../system/errors.js'
 import { spawn } from '../../system/executables.js'
-import { ProgramError, unsupported, withErrorContext } from '../../system/failures.js'
-import { GlobPattern } from '../../system/patterns.js'
+import { GlobPattern } from '../../system/glob-patterns.js'
 import { type Process, type Program, stringOverheadBytes } from '../../system/process.js'
 import { Regex } from '../../system/regex.js'
-import { dirName } from './files.js'
+import { dirName } from './file-operations.js'
 import { expandFormat } from './listings.js'
-import { applyMode, resolveAccountId, typeLetter } from './modes.js'
+import { applyMode, resolveAccountId, typeLetter } from './permissions.js'
 import { type WalkEntry, walkAll } from './walk.js'
 
 type Predicate = (entry: WalkEntry) => boolean | Promise<boolean>

@@ -1,13 +1,13 @@
 // Programs that print information about files: ls, stat and du.
 
 import type { FileStat } from '../../../../filesystem/index.js'
-import { expandEscapes, joinLines, toByteString } from '../../system/bytes.js'
-import { strerror, unsupported } from '../../system/failures.js'
+import { expandEscapes, joinLines, toByteString } from '../../system/byte-strings.js'
+import { strerror, unsupported } from '../../system/errors.js'
 import { type ParsedOptions, parseOptions } from '../../system/options.js'
 import type { Process, Program } from '../../system/process.js'
 import { forEachOperand } from '../../system/readers.js'
 import { formatTime } from '../date.js'
-import { formatMode, readAccountNames, typeLetter } from './modes.js'
+import { formatMode, readAccountNames, typeLetter } from './permissions.js'
 import { joinPath, type WalkEntry, walkAll } from './walk.js'
 
 const blockBytes = 4096

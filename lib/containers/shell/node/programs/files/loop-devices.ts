@@ -3,8 +3,8 @@
 import { type FileNode, type FileTree, type FileView, makeFilesystem, rootOwner } from '../../../../filesystem/index.js'
 import type { ParsedOptions } from '../../system/options.js'
 import type { Process, Program } from '../../system/process.js'
+import { absolutePathOf, bufferedProgram, errorResult, type ProgramOutput, stdoutResult } from '../buffered-programs.js'
 import { canMount } from '../launchers.js'
-import { absolutePathOf, bufferedProgram, errorResult, type ProgramOutput, stdoutResult } from '../reports.js'
 
 const loopsMax = 64
 const filesystemTypes = ['ext4', 'ext3', 'ext2', 'xfs', 'vfat', 'btrfs']

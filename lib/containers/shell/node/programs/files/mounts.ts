@@ -5,11 +5,11 @@
 // rejected.
 
 import { FileError, FileTree, filesystemOnDevice, Mount, type MountLocation, volumeBytesMax } from '../../../../filesystem/index.js'
-import { unsupported } from '../../system/failures.js'
+import { unsupported } from '../../system/errors.js'
 import type { ParsedOptions } from '../../system/options.js'
 import type { Process, Program } from '../../system/process.js'
+import { absolutePathOf, bufferedProgram, errorResult, type ProgramOutput, stdoutResult } from '../buffered-programs.js'
 import { canMount } from '../launchers.js'
-import { absolutePathOf, bufferedProgram, errorResult, type ProgramOutput, stdoutResult } from '../reports.js'
 
 export const mountPrograms: Readonly<Record<string, Program>> = {
   mount: bufferedProgram('t|types= o|options= r|read-only B|bind rbind', mount),

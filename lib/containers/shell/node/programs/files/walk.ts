@@ -1,7 +1,7 @@
 // Walks a directory tree, for the programs that operate recursively.
 
 import type { FileStat } from '../../../../filesystem/index.js'
-import { strerror } from '../../system/failures.js'
+import { strerror } from '../../system/errors.js'
 import type { Process } from '../../system/process.js'
 
 export interface WalkEntry {

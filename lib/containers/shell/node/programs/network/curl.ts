@@ -1,11 +1,11 @@
 // Implements curl(1) for HTTP/1.1, with curl's exit codes. It has no progress meter.
 
-import { baseName, expandEscapes, fromBuffer, fromByteString } from '../../system/bytes.js'
-import { errorCodeOf, ProgramError, strerror, unsupported, withErrorContext } from '../../system/failures.js'
+import { baseName, expandEscapes, fromBuffer, fromByteString } from '../../system/byte-strings.js'
+import { errorCodeOf, ProgramError, strerror, unsupported, withErrorContext } from '../../system/errors.js'
 import { type ParsedOptions, parseOptions } from '../../system/options.js'
 import type { Process, Program } from '../../system/process.js'
 import { readFile } from '../../system/readers.js'
-import { dirName, makeDirectories } from '../files/files.js'
+import { dirName, makeDirectories } from '../files/file-operations.js'
 import {
   basicAuthorization,
   type HttpClientRequest,

@@ -3,9 +3,9 @@
 import { STATUS_CODES } from 'node:http'
 import type { FetchResponse, SocketAddress, TlsTrust } from '../../../../../io/sockets/index.js'
 import { fetchOnce } from '../../../../../io/sockets/node/index.js'
-import { fromByteString, toBuffer, toByteString } from '../../system/bytes.js'
+import { fromByteString, toBuffer, toByteString } from '../../system/byte-strings.js'
 import { resolveSocketAddress, runSocketOperation } from '../../system/connections.js'
-import { ProgramError, systemError, unsupported } from '../../system/failures.js'
+import { ProgramError, systemError, unsupported } from '../../system/errors.js'
 import type { Process } from '../../system/process.js'
 
 const bodyBytesMax = 32 << 20

@@ -6,8 +6,8 @@
 import { nodeAddressOf } from '../../../../../kubernetes/network/index.js'
 import type { ParsedOptions } from '../../system/options.js'
 import type { Process, Program } from '../../system/process.js'
+import { bufferedProgram, errorResult as failedWith, type ProgramOutput, stdoutResult } from '../buffered-programs.js'
 import { hasCapability } from '../launchers.js'
-import { bufferedProgram, errorResult as failedWith, type ProgramOutput, stdoutResult } from '../reports.js'
 
 const failed = (message: string, exitCode = 2): ProgramOutput => failedWith(message, exitCode)
 

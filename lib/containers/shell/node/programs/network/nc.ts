@@ -2,8 +2,8 @@
 
 import { joinHostPort } from '../../../../../runtime/std/index.js'
 import { Connection, listen, openConnection, resolveSocketAddress } from '../../system/connections.js'
+import { errorCodeOf, ProgramError, strerror, unsupported, withErrorContext } from '../../system/errors.js'
 import { spawn } from '../../system/executables.js'
-import { errorCodeOf, ProgramError, strerror, unsupported, withErrorContext } from '../../system/failures.js'
 import { type ParsedOptions, parseDurationMs, parseOptions } from '../../system/options.js'
 import type { Process, Program } from '../../system/process.js'
 import { readAll } from '../../system/readers.js'

@@ -2,7 +2,7 @@
 
 import type { ParsedOptions } from '../../system/options.js'
 import type { Process, Program } from '../../system/process.js'
-import { bufferedProgram, type ProgramOutput, stdoutResult } from '../reports.js'
+import { bufferedProgram, type ProgramOutput, stdoutResult } from '../buffered-programs.js'
 
 const optionSpec = 't|tcp u|udp l|listening a|all n|numeric p|processes|programs 4 6'
 

@@ -1,8 +1,8 @@
 // Implements wget(1) with BusyBox's messages. Like BusyBox's wget, it does not verify certificates.
 
 import { joinHostPort } from '../../../../../runtime/std/index.js'
-import { fromBuffer, joinLines } from '../../system/bytes.js'
-import { errorCodeOf, ProgramError, strerror, withErrorContext } from '../../system/failures.js'
+import { fromBuffer, joinLines } from '../../system/byte-strings.js'
+import { errorCodeOf, ProgramError, strerror, withErrorContext } from '../../system/errors.js'
 import { type ParsedOptions, parseOptions } from '../../system/options.js'
 import type { Process, Program } from '../../system/process.js'
 import { readFile } from '../../system/readers.js'

@@ -1,8 +1,8 @@
 // Implements diff(1) for two files. GNU diff prints the normal format unless `-u` is given. BusyBox diff always prints
 // the unified format.
 
-import { lowerCase } from '../../system/bytes.js'
-import { unsupported } from '../../system/failures.js'
+import { lowerCase } from '../../system/byte-strings.js'
+import { unsupported } from '../../system/errors.js'
 import { parseOptions } from '../../system/options.js'
 import { type Process, type Program, stringOverheadBytes } from '../../system/process.js'
 import { readFile } from '../../system/readers.js'

@@ -1,8 +1,8 @@
 // Programs that encode, checksum and compare bytes: base64, md5sum, the sha*sum family and cmp.
 
 import { createHash } from 'node:crypto'
-import { fromBuffer, toBuffer } from '../../system/bytes.js'
-import { ProgramError, strerror, withErrorContext } from '../../system/failures.js'
+import { fromBuffer, toBuffer } from '../../system/byte-strings.js'
+import { ProgramError, strerror, withErrorContext } from '../../system/errors.js'
 import { parseOptions } from '../../system/options.js'
 import type { Process, Program } from '../../system/process.js'
 import { forEachInput, iterateChunks, iterateLines } from '../../system/readers.js'

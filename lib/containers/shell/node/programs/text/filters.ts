@@ -1,10 +1,10 @@
 // Programs that transform text line by line or byte by byte: cut, tr, uniq, rev, tac, paste and envsubst.
 
 import { getOwn } from '../../../../../runtime/std/index.js'
-import { expandEscapes, joinLines, lowerCase } from '../../system/bytes.js'
-import { ProgramError, withErrorContext } from '../../system/failures.js'
+import { expandEscapes, joinLines, lowerCase } from '../../system/byte-strings.js'
+import { ProgramError, withErrorContext } from '../../system/errors.js'
+import { characterClasses } from '../../system/glob-patterns.js'
 import { parseOptions } from '../../system/options.js'
-import { characterClasses } from '../../system/patterns.js'
 import type { Process, Program } from '../../system/process.js'
 import { forEachInput, iterateChunks, iterateLines, readLine, readLines } from '../../system/readers.js'
 

@@ -1,9 +1,9 @@
 // Implements grep(1). Each matching line is printed immediately, so grep works on the output of `tail -f`.
 
-import { baseName } from '../../system/bytes.js'
-import { ProgramError, strerror, unsupported } from '../../system/failures.js'
+import { baseName } from '../../system/byte-strings.js'
+import { ProgramError, strerror, unsupported } from '../../system/errors.js'
+import { GlobPattern } from '../../system/glob-patterns.js'
 import { type ParsedOptions, parseOptions } from '../../system/options.js'
-import { GlobPattern } from '../../system/patterns.js'
 import type { Process, Program } from '../../system/process.js'
 import { iterateLines, readLines } from '../../system/readers.js'
 import { Regex, type RegexMatch, type RegexSyntax } from '../../system/regex.js'

@@ -1,9 +1,16 @@
 // Programs that generate output from their arguments: echo, printf, yes and seq.
 
-import { expandEscapes, quoteIfNeeded } from '../../system/bytes.js'
-import { ProgramError, unsupported } from '../../system/failures.js'
-import { conversionPattern, formatFloat, formatInteger, formatText, type PrintfConversion, parseConversion } from '../../system/formats.js'
+import { expandEscapes, quoteIfNeeded } from '../../system/byte-strings.js'
+import { ProgramError, unsupported } from '../../system/errors.js'
 import { parseOptions } from '../../system/options.js'
+import {
+  conversionPattern,
+  formatFloat,
+  formatInteger,
+  formatText,
+  type PrintfConversion,
+  parseConversion
+} from '../../system/printf-conversions.js'
 import type { Process, Program } from '../../system/process.js'
 import { formatTime } from '../date.js'
 

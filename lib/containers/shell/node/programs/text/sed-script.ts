@@ -1,7 +1,7 @@
 // Parses a sed(1) script with GNU sed's syntax.
 
-import { expandEscapes } from '../../system/bytes.js'
-import { ProgramError, unsupported } from '../../system/failures.js'
+import { expandEscapes } from '../../system/byte-strings.js'
+import { ProgramError, unsupported } from '../../system/errors.js'
 import { findBracketEnd, Regex, type RegexSyntax, withControlEscapes } from '../../system/regex.js'
 
 export type SedAddress =

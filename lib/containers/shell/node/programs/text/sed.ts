@@ -1,13 +1,13 @@
 // Implements sed(1), which runs a script's commands on each line. With `-i`, the file is replaced by a new file, as in the real sed.
 
-import { expandEscapes, lowerCase, upperCase } from '../../system/bytes.js'
-import { ProgramError, strerror, withErrorContext } from '../../system/failures.js'
+import { expandEscapes, lowerCase, upperCase } from '../../system/byte-strings.js'
+import { ProgramError, strerror, withErrorContext } from '../../system/errors.js'
 import { type ParsedOptions, parseOptions } from '../../system/options.js'
 import type { Process, Program } from '../../system/process.js'
 import { readFile, readLine } from '../../system/readers.js'
 import type { Regex } from '../../system/regex.js'
 import type { Stream } from '../../system/streams.js'
-import { dirName } from '../files/files.js'
+import { dirName } from '../files/file-operations.js'
 import { joinPath } from '../files/walk.js'
 import { type SedAddress, type SedCommand, SedScript } from './sed-script.js'
 

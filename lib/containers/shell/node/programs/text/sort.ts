@@ -1,7 +1,7 @@
 // Implements sort(1) for the C locale, including sort keys.
 
-import { compareBytes, upperCase } from '../../system/bytes.js'
-import { ProgramError, unsupported, withErrorContext } from '../../system/failures.js'
+import { compareBytes, upperCase } from '../../system/byte-strings.js'
+import { ProgramError, unsupported, withErrorContext } from '../../system/errors.js'
 import { parseOptions } from '../../system/options.js'
 import type { Program } from '../../system/process.js'
 import { readLines } from '../../system/readers.js'

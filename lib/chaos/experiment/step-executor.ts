@@ -1,0 +1,156 @@
+// Performs the single steps of an experiment, and remembers what must be undone.
+
+import type { FaultRecord, Injected } from '../../faults/index.js'
+import type { ApiResult } from '../../kubernetes/client/index.js'
+import { formatDuration, unreachable } from '../../runtime/std/index.js'
+import { describeApiError, type ExperimentApiClient, selectAll } from './api-client.js'
+import type { ConditionResult } from './condition.js'
+import type { ConditionObserver } from './condition-observer.js'
+import type { ActionStep, Manifest } from './experiment.js'
+import { awaitResult, type ExperimentHost, ExperimentRunError, type PendingResult, sleep, type Task } from './host.js'
+
+interface Injection {
+  readonly step: Extract<ActionStep, { verb: 'fault' }>
+  readonly atMs: number // The injection time on the host's clock.
+  readonly response: PendingResult<Injected>
+}
+
+/** A step that may cause an outage. Only a fault has a response from the host. */
+export type Disruption = Injection | { readonly step: ActionStep; readonly atMs: number; readonly response?: never; isFinished: boolean }
+
+const evictEveryMs = 500
+const uncordonTimeoutMs = 30_000
+const passed = (text = ''): ConditionResult => ({ holds: true, text })
+const toConditionResult = (response: ApiResult<unknown>): ConditionResult =>
+  response.ok ? passed() : { holds: false, text: describeApiError(response.error) }
+
+export class StepExecutor {
+  readonly disruptions: Disruption[] = []
+  /** When the latest step that can change the cluster ended. */
+  lastActionMs = Number.NEGATIVE_INFINITY
+  readonly #host: ExperimentHost
+  readonly #client: ExperimentApiClient
+  readonly #observer: ConditionObserver
+  readonly #cordoned = new Set<string>()
+  #endedFaults: readonly FaultRecord[] = []
+
+  constructor(host: ExperimentHost, client: ExperimentApiClient, observer: ConditionObserver) {
+    this.#host = host
+    this.#client = client
+    this.#observer = observer
+  }
+
+  get injections(): readonly Injection[] {
+    return this.disruptions.filter(disruption => disruption.response !== undefined)
+  }
+
+  /** The distinct warnings of the injected faults. After `heal`, this includes those that were added while a fault was active. */
+  get warnings(): readonly string[] {
+    const all = this.injections.flatMap(
+      ({ step, response }) => response.value?.warnings?.map(text => `${step.fault.action}: ${text}`) ?? []
+    )
+    const addedLater = this.#endedFaults.flatMap(({ fault, warnings = [] }) => warnings.map(text => `${fault.action}: ${text}`))
+    return [...new Set([...all, ...addedLater])]
+  }
+
+  *execute(step: ActionStep): Task<ConditionResult> {
+    const disruption = { step, atMs: this.#host.nowMs(), isFinished: false }
+    if (step.verb === 'drain' || step.verb === 'delete') this.disruptions.push(disruption)
+    const result = yield* this.#execute(step)
+    disruption.isFinished = true
+    if (!['sleep', 'wait', 'expect'].includes(step.verb)) this.lastActionMs = this.#host.nowMs()
+    return result
+  }
+
+  *#execute(step: ActionStep): Task<ConditionResult> {
+    const [host, observer] = [this.#host, this.#observer]
+    switch (step.verb) {
+      case 'fault': {
+        const injection = { step, atMs: host.nowMs(), response: host.inject(step.fault) }
+        this.disruptions.push(injection)
+        return passed((yield* awaitResult(injection.response, `${step.path}.fault`)).done)
+      }
+      case 'sleep':
+        yield* sleep(host, step.forMs)
+        return passed()
+      case 'wait':
+        return yield* observer.pollUntil(() => observer.check(step.condition), true, step.withinMs)
+      case 'expect':
+        return yield* observer.pollUntil(() => observer.check(step.condition), false, step.forMs)
+      case 'clock':
+        yield* awaitResult(host.advanceClock(step.byMs), step.path)
+        return passed()
+      case 'apply':
+        return yield* this.apply(step.manifests)
+      case 'patch':
+        return toConditionResult(yield* this.#client.patch(step.object, step.patch))
+      case 'delete':
+        return toConditionResult(yield* this.#client.delete(step.object))
+      case 'drain':
+        return yield* this.#drain(step)
+      case 'run':
+        return yield* this.#runCommand(step)
+      default:
+        return unreachable(step)
+    }
+  }
+
+  *apply(manifests: readonly Manifest[]): Task<ConditionResult> {
+    for (const { object, path } of manifests) {
+      const { holds, text } = toConditionResult(yield* this.#client.apply(object, path))
+      if (!holds) return { holds, text: `${object.kind} ${object.metadata.name}: ${text}` }
+    }
+    return passed()
+  }
+
+  *#drain({ node, withinMs }: Extract<ActionStep, { verb: 'drain' }>): Task<ConditionResult> {
+    const deadlineMs = this.#host.nowMs() + withinMs
+    const before = yield* this.#client.list({ ...selectAll('nodes'), name: node })
+    if (!before.ok) return toConditionResult(before)
+    if (before.value.items.some(({ spec }) => spec?.unschedulable !== true)) this.#cordoned.add(node)
+    const cordoned = yield* this.#client.cordon(node, true)
+    if (!cordoned.ok) return toConditionResult(cordoned)
+    for (; ; yield* sleep(this.#host, evictEveryMs)) {
+      const reason = yield* this.#client.evictFrom(node)
+      if (reason === undefined || this.#host.nowMs() >= deadlineMs) return { holds: reason === undefined, text: reason ?? '' }
+    }
+  }
+
+  *#runCommand({ command: text, exitCode, withinMs, path }: Extract<ActionStep, { verb: 'run' }>): Task<ConditionResult> {
+    const command = this.#host.run?.(text)
+    if (command === undefined) throw new ExperimentRunError('no program can reach this cluster', path)
+    try {
+      for (const deadlineMs = this.#host.nowMs() + withinMs; !command.exitCode.done; yield)
+        if (this.#host.nowMs() >= deadlineMs)
+          return { holds: false, text: `it did not exit within ${formatDuration(withinMs)}\n${command.output()}`.trimEnd() }
+      const code = yield* awaitResult(command.exitCode, path)
+      return { holds: code === exitCode, text: `${code === exitCode ? '' : `it exited with ${code}\n`}${command.output()}`.trimEnd() }
+    } finally {
+      command.stop()
+    }
+  }
+
+  /**
+   * Heals only the faults that this experiment injected, and uncordons the nodes that it cordoned. Returns the records
+   * of those faults.
+   */
+  *heal(): Task<readonly FaultRecord[]> {
+    for (const { response } of this.injections) while (!response.done) yield
+    const isOwn = ({ id }: FaultRecord): boolean => this.injections.some(({ response }) => response.value?.id === id)
+    const { faults } = yield* awaitResult(this.#host.faults())
+    const healings = faults.filter(isOwn).map(({ id }) => this.#host.inject({ action: 'heal', targets: [id] }))
+    for (const healing of healings) yield* awaitResult(healing)
+    for (const node of this.#cordoned) {
+      const { holds, text } = yield* this.#observer.pollUntil(() => this.#uncordon(node), true, uncordonTimeoutMs)
+      if (!holds) throw new ExperimentRunError(`${node} is still cordoned: ${text}`)
+    }
+    this.#cordoned.clear()
+    this.#endedFaults = (yield* awaitResult(this.#host.faults())).ended.filter(isOwn)
+    return this.#endedFaults
+  }
+
+  *#uncordon(node: string): Task<ConditionResult> {
+    const response = yield* this.#client.cordon(node, false)
+    return !response.ok && response.error.code === 404 ? passed() : toConditionResult(response)
+  }
+}

@@ -1,0 +1,197 @@
+// Assembles a cluster before any actor runs: its configuration, certificates, membership, topology and runtime.
+
+import { existsSync } from 'node:fs'
+import { totalmem } from 'node:os'
+import { controlSocketPath } from '../io/control/node/index.js'
+import { allowHostPorts } from '../io/network/index.js'
+import { defaultVersion, resolveGates } from '../kubernetes/gates/index.js'
+import {
+  buildTopology,
+  type ClusterConfig,
+  type ClusterTopology,
+  defaultClusterConfig,
+  type NodeChanges,
+  noNodeChanges
+} from '../topology/index.js'
+import { readAddedControllers } from './added-controllers.js'
+import { withAddedImages } from './added-images.js'
+import { checkAllowedPorts } from './allowed-ports.js'
+import { catalogUrl, workerUrl } from './bundle-urls.js'
+import { type ClusterOptions, pickConfigOptions } from './cluster-options.js'
+import { ClusterRuntime } from './cluster-runtime.js'
+import { dashboardToken } from './control/dashboard.js'
+import { type ClusterFacts, readFacts, resumeClusterMs } from './data-dir.js'
+import { makeDriverFolders } from './driver-folders.js'
+import { heapLimitsOf, storeQuotaOf } from './heap-limits.js'
+import type { HostResources } from './host-resources.js'
+import { loadDirectoryImages } from './image-folders.js'
+import { versionToStart } from './kubernetes-version.js'
+import type { Membership } from './members/membership.js'
+import { checkMounts, grantMounts } from './mounts.js'
+import { apiAddressesOf, checkAdvertised, openNetwork, relayAdvertised, routedRangesOf, withServiceRange } from './network.js'
+import { type ClusterCredentials, resolveCredentials, sharedKeysFile } from './pki/credentials.js'
+import { writeKubeconfigs } from './pki/kubeconfig.js'
+import type { Pki } from './pki/pki.js'
+import { nodeChangeLines, readStoredCluster, type StoredCluster, withRuntime } from './stored-cluster.js'
+import { checkVersionedSettings } from './versioned-settings.js'
+
+export interface ClusterAssembly {
+  readonly stored: StoredCluster
+  readonly resources: HostResources
+  readonly pki: Pki | undefined
+  readonly signingKeyPem: string
+  readonly token: string
+  readonly membership: Membership | undefined
+  readonly runtime: ClusterRuntime
+  readonly config: ClusterConfig
+  readonly topology: ClusterTopology
+  readonly buildTopology: (nodes: NodeChanges) => ClusterTopology
+}
+
+export const portDefault = 6443
+export const historyAddress = 'root/history'
+
+/** Applies defaults to the options and validates them. Errors include advice for the user. */
+export function resolveClusterConfig(options: ClusterOptions): ClusterConfig {
+  const requested: ClusterConfig = {
+    ...defaultClusterConfig,
+    ...pickConfigOptions(options),
+    kubernetesVersion: versionToStart(options)
+  }
+  if (requested.etcd === undefined && options.dataDir !== undefined && existsSync(sharedKeysFile(options.dataDir)))
+    throw new Error(
+      `${options.dataDir} belongs to a member of a cluster on an external etcd: pass its --etcd-servers, or choose another --data-dir`
+    )
+  const initialStores = options.dataDir === undefined || requested.etcd !== undefined ? 0 : (readFacts(options.dataDir)?.stores ?? 0)
+  const config: ClusterConfig = { ...requested, stores: initialStores || requested.stores, images: loadDirectoryImages(requested.images) }
+  if (config.stores !== requested.stores)
+    options.onProgress?.(
+      `this store was created with --stores ${initialStores} and keeps its size: \`kabuki store\` adds and removes members`
+    )
+  const { errors, ignored } = resolveGates(config)
+  for (const reason of [...errors, ...ignored]) throw new Error(reason)
+  checkMounts(config, options.dataDir)
+  checkAllowedPorts(config)
+  checkVersionedSettings(config, options.credentials?.clientCaPem)
+  return config.etcd === undefined ? { ...config, storeQuotaBytes: storeQuotaOf(config, memoryBytes()) } : config
+}
+
+/** Returns the machine's memory, or the limit of this process's cgroup if that is lower. */
+const memoryBytes = (): number => Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY)
+
+/** Prepares everything that the cluster's actors need. Errors include advice for the user. */
+export async function assembleCluster(
+  resources: HostResources,
+  config: ClusterConfig,
+  options: ClusterOptions,
+  signal: AbortSignal,
+  membership?: Membership
+): Promise<ClusterAssembly> {
+  const { dataDir, port } = resources
+  const progress = options.onProgress ?? (() => undefined)
+  if (port !== (options.port ?? portDefault)) progress(`port ${options.port ?? portDefault} is taken: the API is on ${port}`)
+  if (resources.addresses.loopback === 'one')
+    progress('this system has no loopback address but 127.0.0.1: NodePorts listen there, and events show where pods and services are')
+  await checkAdvertised(config, port)
+  const onDisk = readStoredCluster(dataDir, config.etcd === undefined ? config.stores : 0)
+  const { kubernetesVersion: previousVersion = defaultVersion, isNew } = onDisk.facts
+  if (isNew !== true && previousVersion !== config.kubernetesVersion)
+    progress(`upgrading from Kubernetes ${previousVersion} to ${config.kubernetesVersion}`)
+  const stored = withRuntime(withServiceRange(onDisk, config), config, dataDir)
+  const addresses = {
+    ...resources.addresses,
+    routed: routedRangesOf(stored.facts, config),
+    isAdvertised: config.advertiseAddress !== undefined
+  }
+  const [credentials, kernel, runc] = await Promise.all([
+    resolveCredentials(options.credentials ?? {}, dataDir, apiAddressesOf(addresses, config), membership?.keys),
+    openNetwork(addresses, config),
+    config.runtime === 'runc' ? import('./runc-node-info.js').then(({ readRuncNodeInfo }) => readRuncNodeInfo()) : undefined
+  ])
+  progress('certificates ready')
+  signal.throwIfAborted()
+  const { pki, signingKeyPem } = credentials
+  const metadata = (await membership?.join(dataDir, stored.facts, port, credentials)) ?? stored.facts
+  const token = pki === undefined ? '' : dashboardToken(pki)
+  const provided = {
+    ...environmentOf(resources, options, credentials, token),
+    clusterId: metadata.id,
+    ...(config.mounts.length > 0 && { mounts: grantMounts(config, dataDir) }),
+    knownMembers: stored.knownMembers,
+    ...(membership && { member: membership.number, startId: membership.startId }),
+    routed: addresses.routed,
+    isAdvertised: addresses.isAdvertised,
+    ...(runc !== undefined && { runc })
+  }
+  const topologyOf = (nodeChanges: NodeChanges): ClusterTopology =>
+    buildTopology(withAddedImages(config, dataDir), { ...provided, nodeChanges, controllers: readAddedControllers(dataDir) })
+  const topology = topologyOf(metadata.nodes ?? noNodeChanges)
+  for (const line of nodeChangeLines(config, metadata.nodes)) progress(line)
+  makeDriverFolders(topology, config.kubeletRoot)
+  writeKubeconfigs(dataDir, `https://127.0.0.1:${port}`, credentials, config)
+  const runtime = await startRuntime(resources, config, options, metadata)
+  if (addresses.loopback === 'one') runtime.addresses.confine()
+  if (kernel !== undefined) runtime.useKernel(kernel)
+  for (const place of topology.addressRanges) runtime.addresses.place(place)
+  // Register the API's port, so that no pod binds it and pods are allowed to reach it.
+  for (const host of [options.apiHost === undefined ? '127.0.0.1' : undefined, config.advertiseAddress])
+    if (host !== undefined) runtime.addresses.note('TCP', host, port, port)
+  await relayAdvertised(config, port, runtime.addresses)
+  if (config.allowHostPorts.length > 0) await allowHostPorts(runtime, config.allowHostPorts)
+  return {
+    stored: { ...stored, facts: metadata },
+    resources,
+    pki,
+    signingKeyPem,
+    token,
+    membership,
+    runtime,
+    config,
+    topology: topology,
+    buildTopology: topologyOf
+  }
+}
+
+function environmentOf(
+  { dataDir, port, pagePort, addresses }: HostResources,
+  options: ClusterOptions,
+  credentials: ClusterCredentials,
+  token: string
+) {
+  const { tls, rootCaPem, signingKeyPem, issuers, pki } = credentials
+  return {
+    podOctet: addresses.podOctet,
+    serviceOctet: addresses.serviceOctet,
+    manyLoopbacks: addresses.loopback === 'many',
+    hasThreads: true as const,
+    hasOneClock: true,
+    ...(options.apiHost === undefined ? {} : { apiHost: options.apiHost }),
+    apiPort: port,
+    controlSocket: controlSocketPath(dataDir),
+    ...(options.keepsHistory === true && { history: historyAddress }),
+    tls,
+    rootCaPem,
+    signingKeyPem,
+    issuers,
+    ...(pki && { authority: pki.authority, kubelets: { server: pki.kubelet, client: pki.kubeletClient }, frontProxy: pki.frontProxy }),
+    page: pagePort === undefined ? undefined : { port: pagePort, token, controlSocket: controlSocketPath(dataDir), client: pki?.admin }
+  }
+}
+
+function startRuntime(
+  { dataDir, pagePort }: HostResources,
+  config: ClusterConfig,
+  options: ClusterOptions,
+  metadata: ClusterFacts
+): Promise<ClusterRuntime> {
+  return ClusterRuntime.start({
+    dataDir,
+    rosterUrl: options.rosterUrl ?? catalogUrl,
+    workerUrl: options.workerUrl ?? (actor => workerUrl(actor, config)),
+    heapLimitsOf: actor => heapLimitsOf(config, actor),
+    clusterMs: resumeClusterMs(metadata, Date.now()),
+    scale: options.timeScale ?? 1,
+    isTraced: pagePort !== undefined, // Only the dashboard reads the trace.
+    ...(options.seed === undefined ? {} : { seed: options.seed })
+  })
+}

@@ -1,0 +1,65 @@
+// Waits until a cluster is ready, reports progress, and gives up as soon as the start is known to have failed.
+
+import type { Runtime } from '../../runtime/threads/index.js'
+import type { MachineSpec } from '../../topology/index.js'
+import { ClusterReadiness } from './readiness.js'
+import { type FactsLookup, type StartupFailure, StartupFailureDetector } from './startup-failures.js'
+
+interface WaitOptions {
+  readonly board: Runtime['facts']
+  readonly machines: readonly MachineSpec[]
+  /** The store members that have data on disk. In contrast, `stores` returns the members that are running. */
+  readonly knownMembers: readonly string[]
+  readonly stores: () => readonly string[]
+  readonly onProgress: (step: string) => void
+  /** How long to wait without any progress. */
+  readonly timeoutMs: number
+  readonly signal: AbortSignal
+}
+
+/** Resolves with the failure if the start fails, and with undefined once the cluster is ready or the signal is aborted. */
+export function waitUntilReady(options: WaitOptions): Promise<StartupFailure | undefined> {
+  const { board, machines, knownMembers, stores, onProgress, timeoutMs, signal } = options
+  const startedMs = performance.now()
+  const factsOf: FactsLookup = address => board.of(address)
+  const children = machines.flatMap(machine => machine.children)
+  const readiness = new ClusterReadiness({ machines }, factsOf, stores)
+  const failures = new StartupFailureDetector(children, knownMembers, factsOf)
+  return new Promise(resolve => {
+    const check = (): void => {
+      for (const name of readiness.takeNewMilestones()) {
+        timer.refresh()
+        onProgress(`${name} (${Math.round(performance.now() - startedMs)} ms)`)
+      }
+      if (readiness.isClusterReady) {
+        for (const warning of failures.warnings) onProgress(warning)
+        finish()
+      } else if (failures.fatal !== undefined) finish(failures.fatal)
+    }
+    const onFactsChange = (address: string): void => {
+      failures.handleFactsChange(address)
+      if (readiness.handleFactsChange(address)) timer.refresh()
+      check()
+    }
+    const onExit = (address: string, reason: string): void => {
+      failures.handleExit(address, reason)
+      check()
+    }
+    const onTimeout = (): void => {
+      const seconds = Math.round((performance.now() - startedMs) / 1000)
+      finish({ kind: 'late', text: [`not ready after ${seconds} s: ${readiness.missing}`, ...failures.problems].join('; ') })
+    }
+    const onAbort = (): void => finish()
+    const finish = (failure?: StartupFailure): void => {
+      clearTimeout(timer)
+      signal.removeEventListener('abort', onAbort)
+      for (const stop of subscriptions) stop()
+      resolve(failure)
+    }
+    const timer = setTimeout(onTimeout, timeoutMs)
+    const subscriptions = [board.listen(onFactsChange), board.listenToEnds(onExit)]
+    signal.addEventListener('abort', onAbort)
+    if (signal.aborted) onAbort()
+    else check()
+  })
+}

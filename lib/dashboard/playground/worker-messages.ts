@@ -1,0 +1,59 @@
+// The messages between the dashboard and the workers that run simulations.
+
+import type { ExperimentProgress, SubmittedExperiment } from '../../chaos/experiment/index.js'
+import type { FaultList } from '../../faults/index.js'
+import type { TraceRecord } from '../../runtime/trace/index.js'
+import type { Action } from '../actions/index.js'
+import type { ActionResult } from './index.js'
+import type { SimLink } from './link-format.js'
+import type { PlaygroundRun } from './player.js'
+import type { PlannedAction } from './scripted-world.js'
+
+export type ToWorld =
+  | { readonly type: 'play'; readonly piece: PlaygroundRun }
+  /** The user has started to click or type, so the real simulation will soon be needed in place of the recording. */
+  | { readonly type: 'load' }
+  | { readonly type: 'setSpeed'; readonly speed: number }
+  | { readonly type: 'playUntil'; readonly us: number }
+  | { readonly type: 'perform'; readonly id: number; readonly deed: Action }
+  /** Rewinds the run to `us`. All later batches carry this `branch` number. */
+  | { readonly type: 'goOnFrom'; readonly us: number; readonly branch: number }
+  | { readonly type: 'listFaults' }
+  /** Acknowledges a batch. */
+  | { readonly type: 'taken' }
+
+export type FromWorld =
+  | { readonly type: 'batch'; readonly records: readonly TraceRecord[]; readonly nowUs: number; readonly branch: number }
+  | { readonly type: 'paced'; readonly speed: number }
+  | { readonly type: 'told'; readonly text: string }
+  | { readonly type: 'did'; readonly deeds: readonly PlannedAction[] }
+  | { readonly type: 'answered'; readonly id: number; readonly answer: ActionResult }
+  | { readonly type: 'faults'; readonly list: FaultList; readonly nowMs: number }
+  /** A heartbeat that a worker sends every second while it runs a user's code. */
+  | { readonly type: 'alive' }
+  | { readonly type: 'failed'; readonly reason: string }
+  /** A `kabuki sim` run has finished. */
+  | { readonly type: 'over'; readonly hash: string; readonly text: string }
+
+/** The message to the worker that runs `kabuki sim`. */
+export interface ToSim {
+  readonly type: 'sim'
+  readonly sim: SimLink['sim']
+}
+
+/** The message to the worker that runs an experiment in the simulator. */
+export interface ToExperiment {
+  readonly given: SubmittedExperiment
+  /** Whether to send the trace records, so that the user can view the run. */
+  readonly isRecorded: boolean
+}
+
+export type FromExperiment =
+  | { readonly type: 'progress'; readonly progress: ExperimentProgress; readonly records: readonly TraceRecord[] }
+  | { readonly type: 'failed'; readonly reason: string }
+
+/** The type of a worker's global scope. The DOM typings only describe that of a window. */
+export interface WorkerScope<In, Out> {
+  onmessage: ((event: { readonly data: In }) => void) | null
+  postMessage(message: Out): void
+}

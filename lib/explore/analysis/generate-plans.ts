@@ -1,0 +1,83 @@
+// Lists all faults that are worth trying on an operator, starting with the ones most likely to find a bug.
+
+import type { Plan } from './plan.js'
+import { planBrokenWatches } from './plans/break.js'
+import { planConflicts } from './plans/conflict.js'
+import { planDowntime } from './plans/down.js'
+import type { Planner } from './plans/draft.js'
+import { planDrift } from './plans/drift.js'
+import { planWatchGaps } from './plans/gap.js'
+import { planKills } from './plans/kill.js'
+import { planLateWatches } from './plans/late.js'
+import { planLeaderTakeover } from './plans/leader.js'
+import { planIdlePeriods, planSilentWatches } from './plans/long-waits.js'
+import { planLostResponses } from './plans/lose.js'
+import { planLostResponsesWithLateWatch } from './plans/lose-late.js'
+import { planStaleLists } from './plans/old-list.js'
+import { planFailedReads } from './plans/read.js'
+import { planRejectedWrites } from './plans/refuse.js'
+import { planRestarts } from './plans/restart.js'
+import { planUpgrades } from './plans/upgrade.js'
+import type { RunOutline } from './run-outline.js'
+
+const planners: readonly Planner[] = [
+  planLeaderTakeover, // These plans start first, because other plans can run while they wait for a lease to expire.
+  planUpgrades,
+  planKills,
+  planStaleLists,
+  planLostResponses,
+  planLostResponsesWithLateWatch,
+  planRejectedWrites,
+  planFailedReads,
+  planConflicts,
+  planLateWatches,
+  planWatchGaps,
+  planBrokenWatches,
+  planDowntime,
+  planRestarts,
+  planDrift,
+  planIdlePeriods,
+  planSilentWatches
+]
+
+/** This many of the highest-priority plans run for one more step after their fault. For a small operator, that covers all plans. */
+const extendedPlansMax = 80
+
+/** Returns the plans sorted by rank. Within a rank the fault kinds are interleaved, so that a short exploration tries some of each. */
+export function generatePlans(outline: RunOutline, { allGoOn = false } = {}): Plan[] {
+  const drafts = planners.flatMap(planner => {
+    const turns = new Map<number, number>()
+    return planner(outline).map(draft => {
+      const turn = (turns.get(draft.rank) ?? 0) + 1
+      turns.set(draft.rank, turn)
+      return { draft, turn }
+    })
+  })
+  const idCounts = new Map<string, number>()
+  const named = drafts.map(({ draft: { rank, idParts, ...plan }, turn }) => {
+    const id = [plan.kind, plan.step, ...idParts].map(part => String(part).replaceAll(/[^\w.-]/g, '_')).join(':')
+    // Ids omit API groups and namespaces, so duplicates are possible and get a numeric suffix.
+    const occurrence = (idCounts.get(id) ?? 0) + 1
+    idCounts.set(id, occurrence)
+    return { plan: { id: occurrence === 1 ? id : `${id}+${occurrence}`, ...plan }, rank, turn }
+  })
+  return named
+    .sort((a, b) => a.rank - b.rank || a.turn - b.turn)
+    .map(({ plan }, position) => withLastStep(outline, plan, allGoOn || position < extendedPlansMax))
+}
+
+/**
+ * Extends a plan past the step of its fault. Even if the cluster state matches the reference, the operator's in-memory
+ * state may be wrong, and only later steps reveal that.
+ */
+function withLastStep({ steps }: RunOutline, plan: Plan, isLikely: boolean): Plan {
+  const next = steps.findIndex(({ name }) => name === plan.step) + (plan.skips ? 2 : 1)
+  // In-memory state that was lost in a restart may not be needed until the objects are deleted.
+  const last = plan.kind === 'restart' || plan.kind === 'upgrade' ? Math.max(next, steps.length - 2) : next
+  // `kill` plans are not extended, because `restart` plans already cover the loss of in-memory state. `rest` plans are
+  // not extended, because the reference does not apply after a long idle period.
+  const isExtended =
+    plan.kind !== 'kill' && plan.kind !== 'rest' && (isLikely || ['restart', 'upgrade', 'break', 'gap'].includes(plan.kind))
+  const step = isExtended ? steps[last] : undefined
+  return step === undefined ? plan : { ...plan, lastStep: step.name }
+}

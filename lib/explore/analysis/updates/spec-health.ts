@@ -1,0 +1,77 @@
+// Determines whether a spec works, and whether the operator reports in a status why it does not apply a spec.
+
+import { type ApiObject, isCustomResource, isMap } from '../../../kubernetes/object/index.js'
+import type { NormalizedRun } from '../normalized-run.js'
+import type { StepSample } from '../reference.js'
+
+export const errorTextPattern =
+  /invalid|immutable|unsupported|not (?:supported|allowed|permitted|found|possible)|can(?:no|')t|unable|refus|reject|forbid|denied|error|fail|ignor|degrad/i
+
+/** The user's custom objects are those that the operator did not create. */
+export const isUserObject = (normalized: NormalizedRun, object: ApiObject): boolean =>
+  isCustomResource(object) && normalized.lifetimeOf(object)?.creation === undefined
+
+export const userObjectsIn = ({ normalized, step }: StepSample): ApiObject[] =>
+  step.objects.filter(object => isUserObject(normalized, object))
+
+/** Returns the texts in the statuses of the user's objects that report a problem. */
+function statusErrorsIn(sample: StepSample): string[] {
+  const texts = (value: unknown): string[] => {
+    if (typeof value === 'string') return [value]
+    if (Array.isArray(value)) return value.flatMap(texts)
+    if (!isMap(value)) return []
+    const { type, status, reason, message } = value
+    if (typeof type !== 'string' || typeof status !== 'string') return Object.values(value).flatMap(texts)
+    // A condition such as Degraded=False reports that all is well.
+    if (status === 'False' && errorTextPattern.test(type)) return []
+    return [`${type}=${status}${reason ? `, ${reason}` : ''}${message ? `: ${message}` : ''}`]
+  }
+  const { names } = sample.normalized
+  return userObjectsIn(sample)
+    .flatMap(object => texts((object as { status?: unknown }).status))
+    .filter(text => errorTextPattern.test(text))
+    .map(text => names.normalizeText(names.withoutSecrets(text), new Set()))
+}
+
+/** Returns a problem that the status reports in `sample`, but in none of the others. */
+export function findNewStatusError(sample: StepSample, ...others: readonly StepSample[]): string | undefined {
+  const otherErrors = others.flatMap(statusErrorsIn)
+  return statusErrorsIn(sample).find(text => !otherErrors.includes(text))
+}
+
+interface Workload extends ApiObject {
+  readonly spec?: { readonly replicas?: number }
+  readonly status?: { readonly readyReplicas?: number; readonly phase?: string; readonly conditions?: readonly Record<string, unknown>[] }
+}
+
+function isUnready({ apiVersion, kind, spec, status }: Workload): boolean {
+  if (apiVersion === 'apps/v1' && ['Deployment', 'StatefulSet'].includes(kind)) return (status?.readyReplicas ?? 0) < (spec?.replicas ?? 0)
+  if (apiVersion !== 'v1' || kind !== 'Pod' || status?.phase === 'Succeeded') return false
+  return status?.conditions?.some(condition => condition.type === 'Ready' && condition.status === 'True') !== true
+}
+
+const childrenIn = ({ normalized, state }: StepSample): string[] =>
+  [...state].filter(([, { objects }]) => objects.some(object => normalized.lifetimeOf(object)?.creation !== undefined)).map(([key]) => key)
+
+/** Returns the step's last request that was invalid or forbidden. Conflict and NotFound errors are ignored, because they are normal. */
+export const lastRejectedRequest = ({ step }: StepSample) =>
+  step.requests.findLast(({ code }) => code === 400 || code === 403 || code === 422)
+
+/** Returns whether the spec in `sample` does not work, by comparing it with `baseline`, which is the result of a different spec. */
+export function isSpecBroken(sample: StepSample, baseline: StepSample): boolean {
+  const unready = ({ step }: StepSample): number => step.objects.filter(isUnready).length
+  const isRejected = lastRejectedRequest(sample) !== undefined && lastRejectedRequest(baseline) === undefined
+  return isRejected || unready(sample) > unready(baseline) || findNewStatusError(sample, baseline) !== undefined
+}
+
+/**
+ * Returns whether the operator may have stopped before creating all children. An operator that cannot parse a value may
+ * stop halfway and only log an error.
+ */
+export function mayHaveGivenUp(fresh: StepSample, baseline: StepSample, isGuess: boolean): boolean {
+  const [children, baselineChildren] = [childrenIn(fresh), childrenIn(baseline)]
+  return (
+    children.length < baselineChildren.length &&
+    (children.length === 0 || (isGuess && children.every(key => baselineChildren.includes(key))))
+  )
+}

@@ -1,0 +1,121 @@
+// Supervises the operator's processes during one run. It restarts one that exits, as a kubelet would, and tracks when its watches are open.
+
+import type { Program } from '../../testing/index.js'
+import type { OperatorExit, TimelineMark } from '../analysis/index.js'
+import type { ClusterRecorder } from './cluster-recorder.js'
+import { lastLines } from './explore-error.js'
+
+const restartsMax = 3
+const exitLinesMax = 60
+/** controller-runtime checks every 100 ms whether its caches have synced, and only then starts to work. */
+const warmUpMs = 400
+
+interface ExpectedWatches {
+  readonly resources: readonly string[]
+  readonly from: number
+  readonly graceMs: number
+  openedMs?: number
+}
+
+export class OperatorSupervisor {
+  readonly exits: OperatorExit[] = []
+  readonly #recorder: ClusterRecorder
+  readonly #mark: (what: TimelineMark['what'], text: string) => void
+  /** The resources that the operator watches as soon as it has started. */
+  readonly #watched: readonly string[]
+  /** Maps each program to the number of its exits that are already recorded. */
+  readonly #programs = new Map<Program, number>()
+  #leader: Program
+  #expectedWatches: ExpectedWatches | undefined
+
+  constructor(
+    program: Program,
+    recorder: ClusterRecorder,
+    watched: readonly string[],
+    mark: (what: TimelineMark['what'], text: string) => void
+  ) {
+    this.#leader = program
+    this.#recorder = recorder
+    this.#watched = watched
+    this.#mark = mark
+  }
+
+  /** The process that is meant to do the work. */
+  get leader(): Program {
+    return this.#leader
+  }
+
+  /** Chooses the program that the next `start()` runs. */
+  set leader(program: Program) {
+    this.#leader = program
+  }
+
+  /** The users of the processes that are running, or whose exit has not been handled yet. */
+  get expectedUsers(): string[] {
+    return [...this.#programs].flatMap(([{ user, pid, exits }, seen]) => (pid !== undefined || exits.length > seen ? [user] : []))
+  }
+
+  get log(): string {
+    const programs = [...this.#programs.keys()]
+    return programs.map(({ user, log }) => (programs.length === 1 ? log : `--- ${user}\n${log}`)).join('')
+  }
+
+  /** Whether the expected watches are open, and the operator has had a moment to act on their events. */
+  get isWatching(): boolean {
+    const expected = this.#expectedWatches
+    if (expected === undefined) return true
+    if (expected.openedMs === undefined) {
+      const open = this.#recorder.resources(({ verb }) => verb === 'watch', expected.from)
+      if (this.#recorder.operatorRequests.length === expected.from || !expected.resources.every(resource => open.includes(resource)))
+        return false
+      expected.openedMs = this.#recorder.nowMs
+    }
+    return this.#recorder.nowMs - expected.openedMs >= expected.graceMs
+  }
+
+  /** The given program becomes the leader, and the previous one is no longer restarted. */
+  async start(program = this.#leader): Promise<void> {
+    const isFirst = this.#programs.size === 0
+    await this.expectWatches(this.#watched, isFirst ? 0 : warmUpMs)
+    if (!this.#programs.has(program)) {
+      program.clear()
+      this.#programs.set(program, 0)
+    }
+    this.#leader = program
+    await program.start()
+    this.#mark('started', `The operator starts as ${program.user}`)
+  }
+
+  async kill(program = this.#leader): Promise<void> {
+    if (program.pid === undefined) return
+    await program.kill()
+    this.#expectedWatches = undefined
+    this.#mark('ended', `The operator ${program.user} is killed`)
+  }
+
+  /** Expects the operator to open new watches on these resources. */
+  async expectWatches(resources: readonly string[], graceMs = warmUpMs): Promise<void> {
+    await this.#recorder.pull()
+    this.#expectedWatches = { resources, graceMs, from: this.#recorder.operatorRequests.length }
+  }
+
+  stopExpecting(): void {
+    this.#expectedWatches = undefined
+  }
+
+  /** Returns whether a process has exited on its own. */
+  async handleExits(step: string, mayRestart: boolean): Promise<boolean> {
+    const countBefore = this.exits.length
+    for (const [program, seen] of this.#programs) {
+      const exit = program.exits[seen]
+      if (exit === undefined) continue
+      this.#programs.set(program, seen + 1)
+      this.exits.push({ step, user: program.user, ...exit, output: lastLines(program.log, exitLinesMax) })
+      this.#mark('ended', `The operator ${program.user} exits on its own`)
+      if (program !== this.#leader) continue
+      this.#expectedWatches = undefined
+      if (mayRestart && this.exits.length <= restartsMax) await this.start()
+    }
+    return this.exits.length > countBefore
+  }
+}

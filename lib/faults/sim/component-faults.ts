@@ -1,0 +1,161 @@
+// Kills simulated machines, threads and actors, and keeps them down or paused as the conditions require. A supervisor restarts a killed
+// actor unless it is held, and a machine takes a while to boot. Meanwhile, requests to it fail at once as unreachable, or get no response
+// at all if it has no power.
+
+import { machineOf } from '../../runtime/actor/index.js'
+import { changeWorld, powerLostReason, type SimClient, type World } from '../../runtime/sim/index.js'
+import {
+  addEffect,
+  type ComponentConditions,
+  type ComponentInfo,
+  downtimeMsOf,
+  emptyConditions,
+  type FaultConditions,
+  type HostAction,
+  needsRunningTarget,
+  noPauses,
+  pausesOf,
+  supervisorCommands
+} from '../index.js'
+import { supervisorOf } from './cluster-spec.js'
+
+type KillAction = Extract<HostAction, { readonly act: 'kill' }>
+
+interface Target {
+  readonly kind: 'machine' | 'thread' | 'actor'
+  /** All actors of the target, including those that are down. */
+  readonly parts: readonly ComponentInfo[]
+  /** The actors that can be kept down. These are the target's components, or a controller that is named directly. */
+  readonly holdable: readonly ComponentInfo[]
+}
+
+const machineStartMs = 500
+/** A supervisor may start an actor while the command to hold it is in flight, so the host checks again after these delays. */
+const recheckDelaysMs = [1, 3, 6, 12, 25, 50]
+
+export class SimulatedComponentFaults {
+  readonly #world: World
+  readonly #client: SimClient
+  readonly #listComponents: () => readonly ComponentInfo[]
+  readonly #booting = new Set<readonly ComponentInfo[]>() // The components of each machine that was killed and is starting again.
+  #conditions = emptyConditions()
+  #lastSent: ComponentConditions = {} // The conditions that were last sent to the supervisors.
+  #pauses = noPauses
+
+  constructor(world: World, client: SimClient, all: () => readonly ComponentInfo[]) {
+    this.#world = world
+    this.#client = client
+    this.#listComponents = all
+  }
+
+  /** An actor that died while paused is reported as paused, because it does not restart until the pause ends. */
+  all(): readonly ComponentInfo[] {
+    return this.#listComponents().map(component => {
+      const { isPaused, isDown } = this.#conditions.parts[component.address] ?? {}
+      return component.state === 'down' && isPaused === true && isDown !== true ? { ...component, state: 'paused' } : component
+    })
+  }
+
+  // Conditions -----------------------------------------------------------------------------------------
+
+  applyConditions(conditions: FaultConditions): void {
+    const world = this.#world
+    const before = this.#conditions
+    this.#conditions = conditions
+    if (Object.keys({ ...before.parts, ...conditions.parts }).length === 0) return
+    this.#setPauses()
+    for (const machine of before.unpowered) if (!conditions.unpowered.includes(machine)) world.restartMachine(machine)
+    for (const { address, thread, hasNoPower } of Object.values(before.parts))
+      if (hasNoPower === true && conditions.parts[address]?.hasNoPower !== true) world.exitNotifier.handlePowerRestored(thread)
+    this.#notifySupervisors()
+    for (const ms of recheckDelaysMs) world.at(world.nowMs + ms, () => this.#catchLateStarts())
+  }
+
+  #notifySupervisors(): void {
+    const world = this.#world
+    // In the simulator, a paused component can only die by being killed. Its supervisor is told to hold it only then,
+    // because an earlier message would change the run that a seed produces.
+    const canDeferHold = ({ address, manager, isDown }: ComponentConditions[string]): boolean =>
+      isDown !== true && manager === undefined && this.#lastSent[address] === undefined && world.isRunning(address)
+    const parts = Object.fromEntries(Object.entries(this.#conditions.parts).filter(([, component]) => !canDeferHold(component)))
+    for (const components of this.#booting) addEffect(parts, components, 'isDown')
+    const commands = supervisorCommands(this.#lastSent, parts)
+    this.#lastSent = parts
+    for (const { machine, type, body } of commands) this.#client.tell(supervisorOf(machine), type, body)
+  }
+
+  #catchLateStarts(): void {
+    const world = this.#world
+    for (const { address, manager, isDown } of Object.values(this.#conditions.parts))
+      if (isDown === true && manager === undefined && world.isRunning(address)) world.killActor(address)
+    if (this.#pauses.threads.size + this.#pauses.actors.size > 0) this.#setPauses()
+  }
+
+  #setPauses(): void {
+    const world = this.#world
+    const before = this.#pauses
+    const { threads, actors } = pausesOf(this.#conditions.parts, this.#listComponents())
+    this.#pauses = { threads, actors }
+    for (const actor of actors) changeWorld(world, { fault: 'pauseActor', actor })
+    for (const thread of threads) changeWorld(world, { fault: 'pauseThread', thread })
+    for (const actor of before.actors) if (!actors.has(actor)) changeWorld(world, { fault: 'resumeActor', actor })
+    for (const thread of before.threads) if (!threads.has(thread)) changeWorld(world, { fault: 'resumeThread', thread })
+  }
+
+  // Actions
+
+  killRejection(action: KillAction): string | undefined {
+    const { target: name, power } = action
+    const { parts, holdable } = this.#resolveTarget(name)
+    if (power && holdable.some(({ manager }) => manager !== undefined))
+      return `${name} has no power of its own: cut the power of ${machineOf(name)}`
+    const isUp = parts.some(({ state }) => state === 'running' || state === 'paused')
+    if (!needsRunningTarget(action) || isUp || this.managerToStart(name) !== undefined) return undefined
+    return parts.every(({ state, leads }) => state === 'not started' && leads === false)
+      ? `${name} is not running, because its manager is not the leader`
+      : `${name} is already down`
+  }
+
+  /** For a controller that has not been started yet, returns the manager that can start it now, if any. */
+  managerToStart(name: string): string | undefined {
+    const all = this.#listComponents()
+    const manager = all.find(({ address, state, leads }) => address === name && state === 'not started' && leads === true)?.manager
+    const canStart = this.#lastSent[name] === undefined && all.some(({ address, state }) => address === manager && state === 'running')
+    return canStart ? manager : undefined
+  }
+
+  kill(action: KillAction): string {
+    const world = this.#world
+    const { target: name, power, stayDown } = action
+    const { kind, holdable } = this.#resolveTarget(name)
+    const isBooting = kind === 'machine' && !power && needsRunningTarget(action)
+    if (isBooting) this.#boot(holdable)
+    if (kind === 'machine') changeWorld(world, { fault: 'crashMachine', machine: name, power })
+    else if (kind === 'actor') changeWorld(world, { fault: 'crashActor', actor: name })
+    else world.killThread(name, power ? powerLostReason : 'killed')
+    this.#notifySupervisors()
+    // If the machine still has power, bring it back at once, so that requests to it fail as unreachable.
+    if (kind === 'machine' && !this.#conditions.unpowered.includes(name)) world.restartMachine(name)
+    if (stayDown) return `${name} stays down until you resume it`
+    const isPaused = holdable.some(({ address }) => this.#conditions.parts[address]?.isPaused === true)
+    if (isPaused && needsRunningTarget(action)) return `the paused actors of ${name} restart when their pause ends`
+    const downMs = isBooting ? machineStartMs : downtimeMsOf(action)
+    return downMs === undefined ? `${name} is restarted by its supervisor` : `${name} restarts in ${downMs / 1000} s`
+  }
+
+  #boot(components: readonly ComponentInfo[]): void {
+    this.#booting.add(components)
+    this.#notifySupervisors()
+    this.#world.at(this.#world.nowMs + machineStartMs, () => {
+      this.#booting.delete(components)
+      this.#notifySupervisors()
+    })
+  }
+
+  #resolveTarget(name: string): Target {
+    const all = this.all()
+    const kind = name === machineOf(name) ? 'machine' : all.some(({ thread }) => thread === name) ? 'thread' : 'actor'
+    const parts = all.filter(({ address, thread, manager }) => [machineOf(address), thread, address, manager].includes(name))
+    return { kind, parts, holdable: parts.filter(({ address, manager }) => manager === undefined || address === name) }
+  }
+}

@@ -1,0 +1,50 @@
+// Builds and reconciles the Endpoints and the EndpointSlice of the Service `kubernetes`.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { familyOf } from '../../../runtime/std/index.js'
+import { endpointSliceKind, endpointsKind, type Kind } from '../../kinds/index.js'
+import { type ApiObject, semanticEqual } from '../../object/index.js'
+import type { LoopbackClient } from '../context/loopback.js'
+import { cachedEntry } from '../storage/cache-lookup.js'
+import type { CacheReader } from '../storage/storage.js'
+
+const name = 'kubernetes'
+const applySuffix = `${name}?fieldManager=kube-apiserver&force=true`
+
+/** Returns both objects, each with the path to apply it to. `addresses` must not be empty. */
+export function kubernetesEndpoints(addresses: readonly string[], port: number) {
+  const ports = [{ name: 'https', port, protocol: 'TCP' }]
+  return [
+    {
+      kind: endpointSliceKind as unknown as Kind,
+      path: `/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/${applySuffix}`,
+      object: {
+        apiVersion: 'discovery.k8s.io/v1',
+        kind: 'EndpointSlice',
+        metadata: { name, labels: { 'kubernetes.io/service-name': name } },
+        addressType: familyOf(addresses[0] as string),
+        endpoints: addresses.map(address => ({ addresses: [address], conditions: { ready: true } })),
+        ports
+      }
+    },
+    {
+      kind: endpointsKind as unknown as Kind,
+      path: `/api/v1/namespaces/default/endpoints/${applySuffix}`,
+      object: {
+        apiVersion: 'v1',
+        kind: 'Endpoints',
+        metadata: { name, labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } },
+        subsets: [{ addresses: addresses.map(ip => ({ ip })), ports }]
+      }
+    }
+  ]
+}
+
+/** Writes the objects that differ from the cache. It does not retry, because it is called periodically. */
+export function* reconcileEndpoints(reader: CacheReader, send: LoopbackClient, addresses: readonly string[], port: number): Flow<void> {
+  for (const { kind, path, object } of kubernetesEndpoints(addresses, port)) {
+    const stored = cachedEntry(reader, kind, name, 'default')?.object() as (ApiObject & Record<string, unknown>) | undefined
+    const { metadata: _, apiVersion: __, kind: ___, ...desired } = object
+    if (!Object.entries(desired).every(([field, value]) => semanticEqual(stored?.[field], value))) yield* send('PATCH', path, object)
+  }
+}

@@ -1,0 +1,58 @@
+// Handles get and list requests.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { errors, type StatusError } from '../../object/index.js'
+import { jsonType } from '../request/content-negotiation.js'
+import { convertEntries } from '../request/conversion.js'
+import type { HttpReply, ResourceCall } from '../request/resource-call.js'
+import { ResponseSerializer } from '../request/serializer.js'
+import { keyOf } from '../resources/catalogue.js'
+import type { CacheEntry } from '../storage/watch-cache/entry.js'
+import { parseListOptions } from './list-options.js'
+import { type ListPage, readPage } from './list-pagination.js'
+import type { Registry } from './registry.js'
+import { awaitRevision } from './resource-version.js'
+
+export function* get(registry: Registry, call: ResourceCall): Flow<HttpReply> {
+  const { resource, target, query } = call
+  yield* awaitRevision(registry, query.get('resourceVersion'), call.deadlineMs)
+  const entry = call.cacher.get(keyOf(resource, target.namespace, target.name))
+  if (entry === undefined) throw missingEntryError(registry, call)
+  yield* convertEntries(registry, resource, [entry])
+  const serializer = new ResponseSerializer(resource, call.accepted)
+  if (serializer.isRaw && call.accepted.form !== 'yaml') return { status: 200, contentType: jsonType, body: entry.bytes }
+  return serializer.reply(200, serializer.bytes(entry, registry.ctx.clusterMs))
+}
+
+export function entryReply({ ctx }: Registry, { resource, accepted }: ResourceCall, entry: CacheEntry, status = 200): HttpReply {
+  const serializer = new ResponseSerializer(resource, accepted)
+  return serializer.reply(status, serializer.bytes(entry, ctx.clusterMs))
+}
+
+/** Returns NotFound, or a read error if the object exists but cannot be decrypted. */
+function missingEntryError({ transformer }: Registry, { resource, target }: ResourceCall): StatusError {
+  const key = keyOf(resource, target.namespace, target.name)
+  return transformer.decryptErrorOf(key) === undefined ? errors.notFound(resource.groupResource, target.name) : transformer.readError(key)
+}
+
+export function* list(registry: Registry, call: ResourceCall): Flow<HttpReply> {
+  const options = parseListOptions(call.query)
+  if (call.accepted.isSingleObject === true) throw errors.notAcceptableList(call.resource.kind.kind)
+  const serializer = listSerializer(call)
+  // As upstream, a list with `resourceVersion=0` is not paginated.
+  const ignoresLimit = options.version === '0' && options.continueToken === ''
+  const page = yield* readPage(registry, call, serializer, ignoresLimit ? { ...options, limit: 0 } : options)
+  return listReply(registry, serializer, page)
+}
+
+export function listReply(registry: Registry, serializer: ResponseSerializer, { entries, metadata }: ListPage): HttpReply {
+  return { status: 200, body: emptyBody, ...serializer.list(entries, metadata, registry.ctx.clusterMs) }
+}
+
+const emptyBody = new Uint8Array(0)
+
+/** Returns the serializer for a list. If the response is audited, it must produce complete objects in JSON for the audit log. */
+export const listSerializer = ({ resource, accepted, protobuf, auditRecord }: ResourceCall): ResponseSerializer =>
+  auditRecord?.isLevelAtLeast('RequestResponse')
+    ? new ResponseSerializer(resource, { ...accepted, light: false })
+    : new ResponseSerializer(resource, accepted, protobuf)

@@ -1,0 +1,90 @@
+// Runs the flows of one cell. A flow advances step by step until it returns or has to wait.
+//
+// This code is unaware of turns. The cell commits or rolls back the changes that a step makes.
+
+import type { FlowStep } from './contract.js'
+import type { Envelope } from './envelope.js'
+import type { IncomingStreams } from './incoming-streams.js'
+import type { OutgoingRequests } from './outgoing-requests.js'
+import type { OutgoingStreams } from './outgoing-streams.js'
+import type { SinkState } from './stream.js'
+import type { FlowRun, Waits } from './waits.js'
+
+export interface FlowOwner {
+  /** The message that the current turn is handling. */
+  request: Envelope | undefined
+  /** Called when a flow has returned. */
+  onFlowFinished(run: FlowRun, value: unknown): void
+}
+
+export class FlowRunner {
+  readonly #owner: FlowOwner
+  readonly #waits: Waits
+  readonly #outgoingRequests: OutgoingRequests
+  readonly #incomingStreams: IncomingStreams
+  readonly #outgoingStreams: OutgoingStreams
+
+  constructor(
+    owner: FlowOwner,
+    waits: Waits,
+    outgoingRequests: OutgoingRequests,
+    incomingStreams: IncomingStreams,
+    outgoingStreams: OutgoingStreams
+  ) {
+    this.#owner = owner
+    this.#waits = waits
+    this.#outgoingRequests = outgoingRequests
+    this.#incomingStreams = incomingStreams
+    this.#outgoingStreams = outgoingStreams
+  }
+
+  advance(run: FlowRun, input: unknown): void {
+    if (run.done) return
+    this.#owner.request = run.request
+    run.wait = undefined
+    for (let next = input; ; ) {
+      const { done, value } = run.flow.next(next)
+      if (done) {
+        run.done = true
+        return this.#owner.onFlowFinished(run, value)
+      }
+      const ready = this.#suspend(run, value as FlowStep)
+      if (ready === undefined) return
+      next = ready
+    }
+  }
+
+  /** Cancels the operation that a flow is waiting for, then stops the flow and runs its `finally` blocks. */
+  cancel(run: FlowRun): void {
+    if (run.done) return
+    run.done = true
+    const wait = run.wait
+    if (wait !== undefined) {
+      this.#waits.disarm(wait)
+      if (wait.kind === 'ask' || wait.kind === 'open') this.#outgoingRequests.cancel(wait)
+      else if (wait.kind === 'next') this.#incomingStreams.cancelRead(wait.id)
+      else if (wait.kind === 'credit') this.#outgoingStreams.cancelWait(wait)
+    }
+    run.flow.return(undefined)
+  }
+
+  /** Returns the result of a step if it is already available. Otherwise suspends the flow and returns undefined. */
+  #suspend(run: FlowRun, step: FlowStep): unknown {
+    switch (step.step) {
+      case 'ask':
+        return void this.#outgoingRequests.send(run, step, 0, step.body)
+      case 'open':
+        return void this.#outgoingRequests.send(run, step, step.window, [step.window, step.body])
+      case 'sleep':
+        run.wait = this.#waits.arm(step.isDelay === true ? 'delay' : 'sleep', step.clock, step.delayMs, run)
+        return undefined
+      case 'next':
+        return this.#incomingStreams.suspend(run, step.stream, step.timeoutMs)
+      case 'credit': {
+        const sink = step.sink as SinkState
+        if (!sink.open) return false
+        return void this.#outgoingStreams.suspend(run, sink)
+      }
+    }
+  }
+}

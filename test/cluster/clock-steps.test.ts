@@ -1,0 +1,46 @@
+// Tests the size of the steps in which the cluster's clock advances while external programs follow it.
+
+import t from 'tap'
+import { carriedOverTimers, chooseStepMs } from '../../lib/cluster/control/clock-step-size.js'
+
+const dayMs = 86_400_000
+
+/** Lets a day pass for timers with these periods, and returns the times at which each fired. */
+function simulateDay(periodsMs: number[], { isBusy = false } = {}) {
+  const timers = periodsMs.map(periodMs => ({ periodMs, dueMs: periodMs, fired: [] as number[] }))
+  let before: number[] = []
+  let steps = 0
+  for (let nowMs = 0; nowMs < dayMs; steps++) {
+    const dueTimes = timers.map(({ dueMs }) => dueMs)
+    const observation = { nowMs, dueTimes, carriedOver: carriedOverTimers(before, dueTimes) }
+    nowMs += chooseStepMs({ quietMs: isBusy ? 0 : nowMs, steps, stepMsMax: dayMs / 100 }, [observation])
+    before = dueTimes
+    for (const timer of timers.filter(({ dueMs }) => dueMs <= nowMs)) {
+      timer.fired.push(nowMs)
+      timer.dueMs = nowMs + timer.periodMs
+    }
+  }
+  return { steps, fired: timers.map(({ fired }) => fired) }
+}
+
+const every = (periodMs: number): number[] => Array.from({ length: dayMs / periodMs }, (_, at) => (at + 1) * periodMs)
+
+t.test('short timers do not add many steps to a day, and long timers fire on time', async t => {
+  for (const isBusy of [false, true]) {
+    const { steps, fired } = simulateDay([500, 2_000, 30_000, 3_600_000], { isBusy })
+    t.ok(steps < 400, `a day takes fewer than 400 steps (${steps})`)
+    t.strictSame(fired[3], every(3_600_000))
+  }
+  t.strictSame(simulateDay([2_000, 300_000]).fired[1], every(300_000))
+})
+
+t.test('many timers can fire in the same clock step', async t => {
+  const { steps } = simulateDay(Array.from({ length: 100 }, (_, at) => 300_000 + at * 7_001))
+  t.ok(steps < 3_200, `a day takes fewer than 3200 steps (${steps})`)
+})
+
+t.test("clock steps are short after a request, and stop at a pod's next deadline", async t => {
+  t.equal(chooseStepMs({ quietMs: 0, steps: 0, stepMsMax: 60_000 }, []), 250)
+  t.equal(chooseStepMs({ quietMs: dayMs, steps: 0, stepMsMax: 60_000 }, []), 60_000)
+  t.equal(chooseStepMs({ quietMs: dayMs, steps: 0, stepMsMax: 60_000 }, [], 2_000), 2_000)
+})

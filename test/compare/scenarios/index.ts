@@ -1,0 +1,14 @@
+// Lists the scenarios that run on both servers. Request scenarios need only an API server, and controller scenarios
+// need a whole control plane.
+
+import { batchScenarios } from './batch.js'
+import { customResourceScenarios } from './custom.js'
+import { discoveryScenarios } from './discovery.js'
+import { kindScenarios } from './kinds.js'
+import { namespaceScenarios } from './namespaces.js'
+import { updateScenario } from './updates.js'
+import { verbScenarios } from './verbs.js'
+import { workloadScenarios } from './workloads.js'
+
+export const requestScenarios = [...discoveryScenarios, ...verbScenarios, ...kindScenarios, ...customResourceScenarios, updateScenario]
+export const controllerScenarios = [...workloadScenarios, ...batchScenarios, ...namespaceScenarios]

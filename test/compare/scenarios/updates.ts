@@ -1,0 +1,18 @@
+// Runs the update test cases of `npm test` against both servers.
+
+import { runUpdateCase, updateCases } from '../../kubernetes/apiserver/verbs/update-cases.js'
+import type { Scenario } from '../scenario-context.js'
+import type { Request } from '../server.js'
+
+export const updateScenario: Scenario = {
+  name: 'updates',
+  async play(s) {
+    for (const row of updateCases) {
+      await s.compute(row[0], server =>
+        runUpdateCase(row, s.namespace, (method, path, body, type) =>
+          server.send({ method: method as Request['method'], path, body, ...(type && { headers: { 'content-type': type } }) })
+        )
+      )
+    }
+  }
+}

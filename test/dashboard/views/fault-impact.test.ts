@@ -1,0 +1,110 @@
+// Tests the four milestones in a fault's impact report, and the text for milestones that are never reached.
+
+import t from 'tap'
+import { milestoneLines, verdictLines } from '../../../bin/format/fault-report.js'
+import { type FaultImpact, FaultImpactTracker, isSettled } from '../../../lib/dashboard/views/index.js'
+import type { ActionRecord, TraceRecord } from '../../../lib/runtime/trace/index.js'
+
+const ms = 1_000
+const faultUs = 1_000 * ms
+
+const store = (atUs: number, machine: string, role: string, leader: string, state: 'running' | 'down' = 'running'): TraceRecord => ({
+  ...{ what: 'actor', atUs, address: `${machine}/store`, actor: 'store', thread: machine, state, reason: '' },
+  facts: { role, term: leader === 'b' ? 2 : 1, leader }
+})
+const message = (atUs: number, overrides: object): TraceRecord => ({
+  ...{ what: 'message', atUs, sentUs: atUs, id: atUs, cause: 0, from: 'b/store', to: 'a/apiserver', kind: 'answer', type: '', text: '' },
+  ...overrides
+})
+const writeResponse = (atUs: number): TraceRecord => message(atUs, { text: 'succeeded true' })
+const web = (atUs: number, readyReplicas: number): TraceRecord => ({
+  ...{ what: 'object', atUs, revision: atUs, key: 'statefulsets/default/web' },
+  object: { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'web' }, spec: { replicas: 1 }, status: { readyReplicas } }
+})
+const kill: ActionRecord = { what: 'deed', atUs: faultUs, deed: 'kill', text: 'You kill a/store', targets: ['a/store'], isHarm: true }
+const before = [store(1, 'a', 'leader', 'a'), store(2, 'b', 'follower', 'a'), store(3, 'c', 'follower', 'a'), web(4, 1), writeResponse(5)]
+const election = [
+  store(faultUs + ms, 'a', 'leader', 'a', 'down'),
+  store(faultUs + 2 * ms, 'b', 'follower', ''),
+  store(faultUs + 6 * ms, 'b', 'leader', 'b')
+]
+const restart = store(faultUs + 300 * ms, 'a', 'follower', 'b')
+const written = { isAffected: true, atUs: faultUs + 9 * ms }
+const rejected = { isAffected: true, failure: 'connection refused' }
+
+/** Pass null as `endUs` for a fault that is still active. */
+function impactOf(
+  records: readonly TraceRecord[],
+  endUs: number | null = faultUs,
+  action = kill,
+  write: FaultImpact['write'] = written
+): FaultImpact {
+  const tracker = new FaultImpactTracker()
+  tracker.add([...before, action, ...records, message(faultUs + 5_000 * ms, {})].sort((a, b) => a.atUs - b.atUs))
+  return tracker.impactOf(action, endUs ?? undefined, write)
+}
+
+const reportLines = (impact: FaultImpact, activeFaults: string[] = []): string[] => [
+  ...milestoneLines(impact),
+  ...verdictLines(impact, activeFaults)
+]
+
+t.test('all four milestones are reported when a leader is killed and restarts', async t => {
+  const impact = impactOf([...election, writeResponse(faultUs + ms / 2), writeResponse(faultUs + 9 * ms), restart])
+  t.strictSame(reportLines(impact), [
+    'noticed after 2 ms',
+    'new leader after 6 ms: b/store',
+    'first write after 9 ms',
+    'recovered after 300 ms'
+  ])
+  t.ok(isSettled(impact))
+})
+
+t.test('the report names each milestone that was not reached', async t => {
+  const impact = impactOf(election.slice(0, 1), null, kill, rejected)
+  t.strictSame(reportLines(impact, ['kill-1']), [
+    'not noticed: there was no election, and no node or workload was marked',
+    'no new leader',
+    'no write succeeded in 5 s: connection refused',
+    'not recovered after 5 s:',
+    '  kill-1 is still active: `kabuki chaos heal kill-1` ends it',
+    ...['  store has no leader', '  a is down']
+  ])
+  t.notOk(isSettled(impact))
+})
+
+t.test('recovery is dated after both the last problem and the end of the fault', async t => {
+  t.equal(impactOf([...election, restart, web(faultUs + 900 * ms, 0), web(faultUs + 950 * ms, 1)]).recoveredUs, faultUs + 950 * ms)
+  t.equal(impactOf([], faultUs + 700 * ms).recoveredUs, faultUs + 700 * ms)
+  t.equal(impactOf([], null).recoveredUs, undefined)
+})
+
+t.test('existing problems delay recovery after a heal, but not after a fault', async t => {
+  const records = [web(9, 0), ...election, restart]
+  const lines = ['recovered after 300 ms', 'problems that began before the fault:', '  StatefulSet web: 0 of 1 ready']
+  t.strictSame(verdictLines(impactOf(records), []), lines)
+  t.equal(impactOf(records, faultUs, { ...kill, deed: 'heal', isHarm: false }).recoveredUs, undefined)
+})
+
+t.test('recovery requires a successful write through the API, not only one to the store', async t => {
+  const records = [...election, writeResponse(faultUs + 9 * ms), restart]
+  t.equal(impactOf(records, faultUs, kill, rejected).recoveredUs, undefined)
+  const late = impactOf(records, faultUs, kill, { ...rejected, atUs: faultUs + 800 * ms })
+  t.strictSame(reportLines(late).slice(2), ['first write after 800 ms', 'recovered after 800 ms'])
+})
+
+t.test('the report omits milestones that do not apply to the fault', async t => {
+  const linesOf = (target: string, isAffected: boolean): string[] =>
+    milestoneLines(impactOf([web(faultUs + 20 * ms, 0)], null, { ...kill, targets: target.split(' ') }, { ...written, isAffected }))
+  t.strictSame(linesOf('a/apiserver', true), ['first write after 9 ms'])
+  t.strictSame(linesOf('c/store', true), ['first write after 9 ms'])
+  t.strictSame(linesOf('worker-1/kube-proxy', false), [])
+  t.strictSame(linesOf('worker-1 a', false), [])
+  t.strictSame(linesOf('pod/default/web-0', false), ['noticed after 20 ms'])
+})
+
+t.test('recovery is not reported while the stream lags behind the fault', async t => {
+  const tracker = new FaultImpactTracker()
+  tracker.add([...before, kill, message(faultUs + 5_000 * ms, {})])
+  t.equal(tracker.impactOf(kill, faultUs, { isAffected: false }, faultUs - ms).recoveredUs, undefined)
+})

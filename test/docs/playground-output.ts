@@ -1,0 +1,96 @@
+// Runs a playground link, and returns what the dashboard would show as lines of text. They cover the story, messages,
+// object changes and scheduling decisions.
+
+import { supervisorOf } from '../../actors/supervisor.js'
+import { ClusterHistory } from '../../lib/dashboard/cluster-history/index.js'
+import { Playground, readLink, SystemPlayground } from '../../lib/dashboard/playground/index.js'
+import { changeHistoryOf, explainScheduling, findAdjacentStep, formatMoment, Story } from '../../lib/dashboard/views/index.js'
+import { describeMessage } from '../../lib/dashboard/views/messages/message-descriptions.js'
+import { runSeed as runCluster } from '../../lib/simulation/node/cluster-seed.js'
+import { runSeed as runStore } from '../../lib/simulation/node/store-seed.js'
+import { loadSystem } from '../../lib/user-actors/index.js'
+import { compile, importCompiled } from '../../lib/user-actors/node/index.js'
+import { workloads } from '../../lib/workloads/index.js'
+import { playgroundActors } from '../dashboard/playground/fixture-cluster.js'
+
+const stepUs = 1_000_000
+const raftLookaheadUs = 2_500_000 // The Raft view opens before the events of interest, and the reader steps forward from there.
+
+/** Throws if the link is invalid or one of its actions is rejected. `file` names a user's actors to run instead of a cluster. */
+export async function playgroundOutput(text, file) {
+  const link = readLink(text)
+  if (typeof link === 'string') throw new Error(link)
+  if ('sim' in link) return linesOfSim(link.sim)
+  const history = new ClusterHistory()
+  const story = new Story(history)
+  const rejections = []
+  const options = {
+    seed: link.seed,
+    script: link.deeds,
+    record: record => {
+      history.add([record])
+      story.add([record])
+    },
+    onRejected: (_what, reason) => rejections.push(reason)
+  }
+  const system = file && loadSystem(await importCompiled(compile(file)))
+  const playground = system
+    ? new SystemPlayground({ ...options, system, supervisorOf, steps: link.steps })
+    : new Playground({ ...options, cast: playgroundActors })
+  while (link.at !== undefined && !playground.runToCue(link.at, playground.nowUs + stepUs));
+  const openedUs = playground.nowUs
+  if (link.view === 'raft') playground.run(openedUs + raftLookaheadUs)
+  if (rejections.length > 0) throw new Error(rejections.join(' '))
+  const { nowUs } = playground
+  const lines = [...sentencesIn(story), ...messagesIn(history, nowUs), ...objectsIn(history, nowUs)]
+  if (link.view === 'raft') lines.push(...stepsAfter(history, openedUs))
+  return lines.sort((a, b) => a.atUs - b.atUs).map(({ atUs, text }) => `${formatMoment(atUs)}  ${text}`)
+}
+
+const sentencesIn = story => story.sentences().map(({ atUs, text, after }) => ({ atUs, text: after === '' ? text : `${text}, ${after}` }))
+
+function* stepsAfter(history, us) {
+  for (let step = findAdjacentStep(history, us, 1); step !== undefined; step = findAdjacentStep(history, step.atUs, 1)) yield step
+}
+
+/** Lists each message twice, as a description and in its raw form. */
+const messagesIn = (history, untilUs) =>
+  history.messagesBetween(0, untilUs).flatMap(message =>
+    [describeMessage(message), message.text].map(text => ({
+      atUs: message.sentUs,
+      text: `${message.from} → ${message.to}  ${message.isLost ? '(lost) ' : ''}${text}`
+    }))
+  )
+
+function objectsIn(history, untilUs) {
+  const lines = []
+  for (const { key, object } of history.objectRecordsAt(untilUs)) {
+    const versions = history.objectVersions(key)
+    const { kind, metadata } = object ?? versions.findLast(version => version.object !== null).object
+    if (kind === 'Event' || kind === 'Lease') continue
+    for (const { atUs, what, differences } of changeHistoryOf(versions, untilUs)) {
+      if (what !== 'changed') lines.push({ atUs, text: `${kind} ${metadata.name} is ${what}` })
+      for (const { path, before, after } of differences)
+        lines.push({
+          atUs,
+          text: `${kind} ${metadata.name}: ${path} ${before === '' ? '' : `${before} → `}${after === '' ? 'removed' : after}`
+        })
+    }
+    const scheduling = kind === 'Pod' ? explainScheduling(history, key, untilUs) : undefined
+    for (const text of scheduling === undefined ? [] : [...scheduling.sentences, ...formatScores(scheduling)])
+      lines.push({ atUs: scheduling.boundUs ?? untilUs, text: `${metadata.name}: ${text}` })
+  }
+  return lines
+}
+
+const formatScores = ({ candidates, rows }) =>
+  rows
+    .filter(({ decides }) => decides)
+    .map(({ name, cells }) => `${name} gives ${cells.map(({ points }, at) => `${candidates[at].name} ${points ?? 'none'}`).join(', ')}`)
+
+/** For a `kabuki sim` link, returns only the final result. */
+function linesOfSim({ workload, seed, options }) {
+  const run = workloads[workload].cast === 'store' ? runStore : runCluster
+  const { violations, traceHash } = run(seed, { workload, options })
+  return [...violations.map(({ guarantee }) => guarantee), `trace ${traceHash}`]
+}

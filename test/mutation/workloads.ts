@@ -1,0 +1,625 @@
+// Defines the workloads that the mutation tests run. Each names a runner, which returns the violations for a seed, and
+// its settings.
+//
+// A workload combines load, limits and faults so that one class of bugs appears quickly. The unmodified code passes
+// every workload.
+
+import type { ClusterRunConfig, StoreMix, StoreRunConfig } from '../../lib/workloads/index.js'
+import type { RaftFuzzOptions } from '../store/raft/fuzzer.js'
+import type { RequestReplyPlan } from './talk-seed.js'
+
+/** The part of a runner's result that the mutation tests read. */
+export interface RunnerResult {
+  readonly violations: readonly { readonly guarantee: string; readonly excerpt: string }[]
+}
+
+/** The runner modules. Each exports `runSeed`, which takes a seed and overrides and returns a `RunnerResult`. */
+export const runners = {
+  raft: 'test/mutation/raft-seed.ts',
+  talk: 'test/mutation/talk-seed.ts',
+  store: 'test/mutation/store-seed.ts',
+  lease: 'test/mutation/lease-seed.ts',
+  auth: 'test/mutation/auth-seed.ts',
+  cluster: 'test/mutation/cluster-seed.ts'
+} as const
+
+interface WorkloadFor<R extends keyof typeof runners, Overrides> {
+  readonly runner: R
+  readonly overrides: Partial<Overrides>
+  /** Describes the workload in the generated documentation. */
+  readonly description: string
+}
+export type MutationWorkload =
+  | WorkloadFor<'raft', RaftFuzzOptions>
+  | WorkloadFor<'talk', RequestReplyPlan>
+  | WorkloadFor<'store', StoreRunConfig>
+  | WorkloadFor<'lease', StoreRunConfig>
+  | WorkloadFor<'auth', StoreRunConfig>
+  | WorkloadFor<'cluster', ClusterRunConfig>
+
+const shortTimeouts = { heartbeatTicks: 1, electionTicks: 3, electionJitterTicks: 4, retryTicks: 2 }
+
+const compactionMix: StoreMix = {
+  put: 4,
+  compareAndSwap: 0,
+  txn: 1,
+  multi: 0,
+  delete: 5,
+  range: 2,
+  oldRange: 3,
+  serializable: 0,
+  revision: 0,
+  compact: 1,
+  nested: 0,
+  sortedRange: 0,
+  alarm: 0
+}
+
+const queryMix: StoreMix = {
+  put: 2,
+  compareAndSwap: 0,
+  txn: 0,
+  multi: 0,
+  delete: 1,
+  range: 0,
+  oldRange: 0,
+  serializable: 0,
+  revision: 0,
+  compact: 0,
+  nested: 5,
+  sortedRange: 3,
+  alarm: 0
+}
+
+const alarmMix: StoreMix = { ...queryMix, put: 3, delete: 3, range: 1, nested: 0, sortedRange: 0, alarm: 0.3 }
+
+const smallCluster = {
+  nodes: 1,
+  stores: 3,
+  controllerManagers: 1,
+  schedulers: 1,
+  runtime: 'simulated',
+  unknownImages: 'simulate',
+  nodeGraceMs: 10_000
+} as const
+
+const deploymentMix: ClusterRunConfig['mix'] = { deployment: 100, service: 0, own: 0, count: 0, share: 0, list: 0, get: 0 }
+
+const managedKindsMix: ClusterRunConfig['mix'] = { ...deploymentMix, deployment: 0, managed: 100 }
+
+/** Makes the controllers lag by connecting them to a remote API server over links that reorder messages. */
+const laggingControllers: Partial<ClusterRunConfig> = {
+  shape: { ...smallCluster, nodes: 2, stores: 1, apiservers: 2 },
+  args: { 'controller-manager': { apiservers: ['control-1/apiserver', 'control-0/apiserver'] } },
+  holds: false,
+  stranded: 0,
+  evictEveryMs: 0,
+  users: 3,
+  mix: managedKindsMix,
+  thinkMs: 200,
+  timeoutMs: 2000,
+  forMs: 7000,
+  calmMs: 1000,
+  journey: [],
+  troubles: ['reorder'],
+  troubleEveryMs: 150
+}
+
+/** The base settings of the lease and auth workloads, with three members and clients that are never partitioned. */
+const threeMembers = {
+  members: ['control-0/store', 'control-1/store', 'control-2/store'],
+  stranded: 0,
+  safetyMs: 12_000,
+  leaderShare: 0.9,
+  restartMs: 50,
+  remoteClients: false,
+  timeoutMs: 1000
+}
+
+export const mutationWorkloads = {
+  talk: {
+    runner: 'talk',
+    overrides: {
+      forMs: 5000,
+      troubles: ['crashActor', 'crashThread', 'crashMachine', 'slow', 'lose', 'pauseThread'],
+      troubleEveryMs: 100,
+      troubleLastsMsMax: 200
+    },
+    description: 'actors that send requests, reply late, crash and restart'
+  },
+  storm: { runner: 'raft', overrides: {}, description: 'Raft nodes under random faults, checked after every event' },
+  elections: {
+    runner: 'raft',
+    overrides: { size: 3, crashes: 0, restarts: 0.5, cuts: 0, hints: 0.3, loss: 0, disorder: 1, tears: 0.3, limits: shortTimeouts },
+    description: 'Raft nodes that hold constant elections, crash while saving and restart immediately'
+  },
+  coups: {
+    runner: 'raft',
+    overrides: {
+      size: 3,
+      crashes: 0,
+      restarts: 0.1,
+      cuts: 0.02,
+      hints: 0.05,
+      coups: 0.03,
+      loss: 0.02,
+      disorder: 1,
+      limits: { ...shortTimeouts, appendBytesMax: 1, inflightMessagesMax: 1 }
+    },
+    description: 'Raft nodes that send one entry at a time and whose leaders soon crash or are isolated, as in figure 8 of the Raft paper'
+  },
+  migrations: {
+    runner: 'raft',
+    overrides: { size: 3, spares: 8, changes: 0.1, losses: 0.01, transfers: 0.01, coups: 0.002 },
+    description: 'Raft nodes with membership changes, lost disks and leadership transfers'
+  },
+  replacements: {
+    runner: 'raft',
+    overrides: { size: 3, spares: 8, changes: 0.2, joints: 0.8, transfers: 0.01, coups: 0.005, leaves: true },
+    description: 'Raft nodes that replace several members at once while leaders crash or are isolated'
+  },
+  replacers: {
+    runner: 'store',
+    overrides: { movesEveryMs: 100, replaceShare: 0.8, safetyMs: 8000 },
+    description: 'stores that repeatedly replace several members at once'
+  },
+  leaseReads: {
+    runner: 'store',
+    overrides: {
+      members: ['control-0/store', 'control-1/store', 'control-2/store'],
+      stranded: 0,
+      safetyMs: 8000,
+      troubles: ['isolate', 'pauseMachine'],
+      troubleEveryMs: 400,
+      troubleLastsMsMax: 3000,
+      leaderShare: 0.9,
+      readers: 4,
+      remoteClients: false,
+      timeoutMs: 1000,
+      args: { clusterId: 'zoo', leaseReads: true }
+    },
+    description: 'stores with lease reads, whose leaders are paused, or isolated from their peers but not from readers'
+  },
+  movers: {
+    runner: 'store',
+    overrides: { movesEveryMs: 100, safetyMs: 8000 },
+    description: 'stores whose members are added, promoted and removed, ten times a second'
+  },
+  store: { runner: 'store', overrides: { safetyMs: 8000 }, description: 'the default store workloads, for 8 s' },
+  leaders: {
+    runner: 'store',
+    overrides: {
+      safetyMs: 8000,
+      troubles: ['isolate', 'powerLoss', 'drift'],
+      troubleEveryMs: 300,
+      troubleLastsMsMax: 2000,
+      leaderShare: 0.7,
+      restartMs: 50,
+      readers: 3,
+      remoteClients: false,
+      timeoutMs: 1000
+    },
+    description: 'stores whose leaders are repeatedly isolated, lose power or have slow clocks'
+  },
+  disks: {
+    runner: 'store',
+    overrides: {
+      safetyMs: 8000,
+      troubles: ['powerLoss', 'crashMachine', 'isolate'],
+      troubleEveryMs: 200,
+      troubleLastsMsMax: 1000,
+      restartMs: 50,
+      syncUs: 20_000,
+      args: { clusterId: 'zoo', snapshots: { entriesMax: 5, bytesMax: 4096 }, segmentBytesMax: 1024, raft: { tailEntriesMax: 0 } }
+    },
+    description: 'stores that lose power on slow disks, with a snapshot every few entries'
+  },
+  fullDisks: {
+    runner: 'store',
+    overrides: {
+      safetyMs: 8000,
+      troubles: ['fullDisk', 'crashMachine'],
+      troubleEveryMs: 200,
+      troubleLastsMsMax: 2000,
+      restartMs: 50,
+      valueBytesMax: 1024,
+      args: { clusterId: 'zoo', roomBytes: 8192 }
+    },
+    description: 'stores that crash and whose disks are sometimes full'
+  },
+  manyFullDisks: {
+    runner: 'store',
+    overrides: {
+      members: ['control-0/store', 'control-1/store', 'control-2/store'],
+      stranded: 1,
+      safetyMs: 6000,
+      troubles: ['fullDisk'],
+      troubleEveryMs: 100,
+      troubleLastsMsMax: 6000,
+      valueBytesMax: 1024,
+      args: { clusterId: 'zoo', roomBytes: 8192 }
+    },
+    description: 'three store members whose disks fill up, often all at once, and one of which is never healed'
+  },
+  outages: {
+    runner: 'store',
+    overrides: {
+      safetyMs: 8000,
+      troubles: ['powerLoss', 'isolate', 'lose'],
+      troubleEveryMs: 200,
+      troubleLastsMsMax: 1000,
+      leaderShare: 0.3,
+      restartMs: 50,
+      syncUs: 20_000,
+      valueBytesMax: 1024
+    },
+    description: 'stores that lose power on slow disks, often in the middle of a large save'
+  },
+  deposed: {
+    runner: 'store',
+    overrides: {
+      members: ['control-0/store', 'control-1/store', 'control-2/store'],
+      stranded: 0,
+      safetyMs: 8000,
+      troubles: ['isolate', 'drift'],
+      troubleEveryMs: 400,
+      troubleLastsMsMax: 3000,
+      leaderShare: 0.9,
+      readers: 4,
+      remoteClients: false,
+      timeoutMs: 1000
+    },
+    description: 'stores whose leaders have slow clocks and are isolated from their peers but not from readers'
+  },
+  schisms: {
+    runner: 'store',
+    overrides: {
+      members: [0, 1, 2, 3, 4].map(at => `control-${at}/store`),
+      stranded: 0,
+      safetyMs: 16_000,
+      troubles: ['partition', 'drift'],
+      troubleEveryMs: 400,
+      troubleLastsMsMax: 2000,
+      readers: 8,
+      remoteClients: false,
+      timeoutMs: 1000
+    },
+    description: 'five store members with clock drift, partitioned from each other but not from readers'
+  },
+  compactions: {
+    runner: 'store',
+    overrides: { safetyMs: 6000, keys: 4, watchers: 6, mix: compactionMix, troubles: ['crashActor', 'isolate', 'slow'] },
+    description: 'stores whose clients delete and compact a lot, and read and watch what was just compacted'
+  },
+  queries: {
+    runner: 'store',
+    overrides: { safetyMs: 4000, keys: 5, mix: queryMix, troubles: ['crashActor'], perSecond: 100 },
+    description: 'stores whose clients nest transactions and read ranges in various sort orders'
+  },
+  alarms: {
+    runner: 'store',
+    overrides: {
+      members: ['control-0/store', 'control-1/store', 'control-2/store'],
+      stranded: 0,
+      safetyMs: 6000,
+      clients: 6,
+      mix: alarmMix,
+      troubles: ['crashActor', 'crashMachine'],
+      troubleEveryMs: 200,
+      troubleLastsMsMax: 500,
+      restartMs: 50,
+      perSecond: 200,
+      args: { clusterId: 'zoo', snapshots: { entriesMax: 5, bytesMax: 4096 }, raft: { tailEntriesMax: 0 } }
+    },
+    description: 'stores that crash often, take a snapshot every few entries, and raise and clear alarms'
+  },
+  decay: {
+    runner: 'store',
+    overrides: {
+      members: ['control-0/store', 'control-1/store', 'control-2/store'],
+      stranded: 0,
+      corruptible: ['control-2'],
+      safetyMs: 8000,
+      troubles: ['corrupt', 'isolate', 'crashMachine'],
+      troubleEveryMs: 250,
+      troubleLastsMsMax: 1000,
+      restartMs: 50
+    },
+    description: 'stores with disk corruption on one member, while members crash or are isolated'
+  },
+  losses: {
+    runner: 'store',
+    overrides: {
+      members: ['control-0/store', 'control-1/store', 'control-2/store'],
+      stranded: 0,
+      corruptible: ['control-2'],
+      safetyMs: 8000,
+      troubles: ['loseFiles', 'isolate', 'crashMachine'],
+      troubleEveryMs: 250,
+      troubleLastsMsMax: 1000,
+      restartMs: 50
+    },
+    description: 'stores with lost files on one member, while members crash or are isolated'
+  },
+  leases: {
+    runner: 'lease',
+    overrides: {
+      ...threeMembers,
+      troubles: ['slow', 'crashActor', 'isolate'],
+      troubleEveryMs: 400,
+      troubleLastsMsMax: 4000,
+      leases: {
+        clients: 12,
+        ttlSecondsMax: 1,
+        thinkMs: 40,
+        revoke: 0.02,
+        neglect: 0.2,
+        checkpointEveryMs: 300_000,
+        lastMoment: 0.15,
+        onlookers: 0,
+        meddle: 0.15
+      }
+    },
+    description: 'stores with one-second leases, whose leaders are slow, crash or are isolated'
+  },
+  deposedLeases: {
+    runner: 'lease',
+    overrides: {
+      ...threeMembers,
+      troubles: ['isolate', 'drift'],
+      troubleEveryMs: 400,
+      troubleLastsMsMax: 5000,
+      leases: {
+        clients: 6,
+        ttlSecondsMax: 1,
+        thinkMs: 30,
+        revoke: 0.2,
+        neglect: 0.1,
+        checkpointEveryMs: 300_000,
+        lastMoment: 0,
+        onlookers: 12,
+        meddle: 0
+      },
+      timeoutMs: 300
+    },
+    description:
+      'stores with one-second leases, whose leaders have slow clocks and are isolated from their peers but not from lease holders'
+  },
+  checkpoints: {
+    runner: 'lease',
+    overrides: {
+      ...threeMembers,
+      troubles: ['crashActor', 'powerLoss'],
+      safetyMs: 24_000,
+      troubleEveryMs: 4000,
+      troubleLastsMsMax: 300,
+      leases: {
+        clients: 16,
+        ttlSecondsMax: 6,
+        thinkMs: 100,
+        revoke: 0,
+        neglect: 0,
+        checkpointEveryMs: 1000,
+        lastMoment: 0.35,
+        onlookers: 0,
+        meddle: 0
+      },
+      args: { clusterId: 'zoo', leaseCheckpointEveryMs: 2500 }
+    },
+    description: 'stores whose leaders die every few seconds, after a checkpoint of every lease'
+  },
+  rights: {
+    runner: 'auth',
+    overrides: {
+      ...threeMembers,
+      safetyMs: 8_000,
+      troubles: ['slow', 'crashMachine', 'isolate'],
+      troubleEveryMs: 400,
+      troubleLastsMsMax: 2000,
+      leaderShare: 0.3,
+      auth: {
+        administrators: 3,
+        users: 3,
+        clients: 8,
+        roles: 3,
+        thinkMs: 20,
+        administratorThinkMs: 60,
+        certificates: 0.4,
+        nobodies: 0.1,
+        mix: { role: 6, permission: 6, password: 2, user: 1, roles: 1, switch: 1, query: 2 }
+      },
+      args: { clusterId: 'zoo', snapshots: { entriesMax: 20, bytesMax: 65_536 }, raft: { tailEntriesMax: 0 } }
+    },
+    description: 'stores whose administrators constantly grant and revoke permissions, and whose members recover from snapshots'
+  },
+  apiservers: {
+    runner: 'cluster',
+    overrides: {
+      shape: { ...smallCluster, apiservers: 2 },
+      holds: false,
+      stranded: 0,
+      users: 6,
+      deploymentsMax: 1,
+      replicasMax: 1,
+      thinkMs: 100,
+      timeoutMs: 2000,
+      forMs: 25_000,
+      calmMs: 2000,
+      journey: ['killApiserver', 'killStoreLeader', 'powerOffStoreLeader'],
+      journeyEveryMs: 2000,
+      troubles: ['isolate', 'oneWay', 'slow'],
+      troubleEveryMs: 1500
+    },
+    description: 'two apiservers, one node and many users; apiservers and store leaders die, and all are cut off now and then'
+  },
+  sharers: {
+    runner: 'cluster',
+    overrides: {
+      shape: { ...smallCluster, stores: 1, apiservers: 1 },
+      holds: false,
+      stranded: 0,
+      users: 6,
+      mix: { deployment: 0, service: 0, own: 0, count: 50, share: 100, list: 0, get: 0 },
+      thinkMs: 50,
+      timeoutMs: 2000,
+      forMs: 7000,
+      calmMs: 1000,
+      journey: [],
+      troubles: []
+    },
+    description: 'one API server, and many users who update, delete and create shared objects'
+  },
+  definitions: {
+    runner: 'cluster',
+    overrides: {
+      shape: { ...smallCluster, stores: 1, apiservers: 1 },
+      holds: false,
+      defines: true,
+      stranded: 0,
+      forMs: 20_000,
+      calmMs: 1000,
+      recoveryMs: 20_000,
+      journey: [],
+      troubles: []
+    },
+    description: 'a cluster without faults, with custom resource definitions that are deleted immediately or cannot be converted'
+  },
+  owners: {
+    runner: 'cluster',
+    overrides: {
+      shape: { ...smallCluster, stores: 1, apiservers: 1 },
+      holds: false,
+      stranded: 0,
+      users: 4,
+      mix: { deployment: 0, service: 0, own: 0, count: 0, share: 40, list: 0, get: 0, dependent: 100 },
+      thinkMs: 100,
+      timeoutMs: 2000,
+      forMs: 10_000,
+      calmMs: 1000,
+      journey: [],
+      troubles: []
+    },
+    description: 'one API server, and many users who create objects whose owner references are often wrong'
+  },
+  holders: {
+    runner: 'cluster',
+    overrides: {
+      shape: { ...smallCluster, stores: 1, apiservers: 1 },
+      args: { store: { compactEveryMs: 500 } },
+      holds: true,
+      stranded: 0,
+      users: 2,
+      replicasMax: 3,
+      deploymentsMax: 2,
+      mix: deploymentMix,
+      thinkMs: 200,
+      timeoutMs: 2000,
+      forMs: 5000,
+      calmMs: 1000,
+      journey: ['killApiserver'],
+      journeyEveryMs: 700,
+      troubles: []
+    },
+    description: 'informers, with an API server that crashes repeatedly and a store that compacts often'
+  },
+  schedulers: {
+    runner: 'cluster',
+    overrides: {
+      shape: { ...smallCluster, nodes: 2, stores: 1, apiservers: 1, schedulers: 2 },
+      // RBAC allows a scheduler only one Lease, but this workload needs two leading schedulers with a Lease each.
+      args: { apiserver: { allowsAll: true }, 'control-1/scheduler': { election: { name: 'another' } } },
+      holds: false,
+      stranded: 0,
+      users: 2,
+      deploymentsMax: 1,
+      replicasMax: 3,
+      mix: deploymentMix,
+      thinkMs: 300,
+      timeoutMs: 10_000,
+      forMs: 5000,
+      calmMs: 1000,
+      journey: [],
+      troubles: []
+    },
+    description: 'two schedulers that both lead and bind the same pods'
+  },
+  rollouts: {
+    runner: 'cluster',
+    overrides: {
+      shape: { ...smallCluster, stores: 1, apiservers: 2 },
+      args: { 'controller-manager': { apiservers: ['control-1/apiserver', 'control-0/apiserver'] } },
+      holds: false,
+      stranded: 0,
+      users: 2,
+      deploymentsMax: 2,
+      replicasMin: 3,
+      replicasMax: 3,
+      mix: deploymentMix,
+      thinkMs: 200,
+      timeoutMs: 2000,
+      forMs: 4500,
+      calmMs: 1000,
+      journey: [],
+      troubles: ['reorder'],
+      troubleEveryMs: 150
+    },
+    description: 'controllers that reach their API server over links that reorder messages, and users who constantly change Deployments'
+  },
+  drains: {
+    runner: 'cluster',
+    overrides: {
+      ...laggingControllers,
+      users: 2,
+      forMs: 5000,
+      mix: { ...managedKindsMix, deployment: 40 },
+      kept: ['named', 'budget'],
+      replicasMin: 3,
+      deploymentsMax: 1,
+      evictEveryMs: 200
+    },
+    description: 'two clients that constantly evict pods covered by disruption budgets, with a lagging disruption controller'
+  },
+  works: {
+    runner: 'cluster',
+    overrides: { ...laggingControllers, users: 2, recoveryMs: 60_000, kept: ['work', 'errand', 'everywhere'] },
+    description: 'Jobs and DaemonSets with lagging controllers'
+  },
+  shelves: {
+    runner: 'cluster',
+    overrides: { ...laggingControllers, kept: ['volume', 'claim'], thinkMs: 100, forMs: 4000 },
+    description: 'PersistentVolumeClaims that compete for a few volumes'
+  },
+  absences: {
+    runner: 'cluster',
+    overrides: {
+      ...laggingControllers,
+      shape: { ...smallCluster, nodes: 4, stores: 1, apiservers: 1 },
+      args: {},
+      kept: ['named'],
+      users: 4,
+      thinkMs: 5000,
+      forMs: 50_000,
+      calmMs: 2000,
+      journey: ['killWorker'],
+      journeyEveryMs: 8000,
+      troubles: []
+    },
+    description: 'nodes that run StatefulSet pods and are down for longer than their grace period'
+  },
+  crowds: {
+    runner: 'cluster',
+    overrides: {
+      ...laggingControllers,
+      args: { apiserver: { ranges: { serviceCidrs: ['10.96.0.0/28'], nodePortFirst: 30_000, nodePortLast: 32_767 } } },
+      users: 6,
+      deploymentsMax: 2,
+      mix: { ...deploymentMix, deployment: 0, service: 100 },
+      thinkMs: 50,
+      forMs: 5000
+    },
+    description: 'two apiservers, and as many services as there are addresses'
+  },
+  cluster: { runner: 'cluster', overrides: { forMs: 40_000 }, description: 'ordinary runs of a whole cluster, for 40 s' }
+} as const satisfies Record<string, MutationWorkload>
+
+export type MutationWorkloadName = keyof typeof mutationWorkloads

@@ -1,0 +1,160 @@
+// The actor catalog for tests of the threaded runtime. It has the actors of the semantics suite, a supervisor, a trace
+// reader and an actor that misbehaves on request.
+
+import { supervisorOf } from '../../../actors/supervisor.js'
+import type { RosterModule } from '../../../lib/cluster/index.js'
+import { tracePort } from '../../../lib/io/trace/index.js'
+import {
+  type Actor,
+  type AnyActor,
+  ask,
+  type Flow,
+  type PortKind,
+  propagateFailure,
+  type Ref,
+  sleep
+} from '../../../lib/runtime/actor/index.js'
+import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
+import * as castRoster from '../actor/host-actor-catalog.js'
+
+export interface MisbehavingProtocol {
+  /** Never ends its turn. */
+  hang(): void
+  /** Blocks the actor's thread for `ms`. */
+  stall(ms: number): void
+  /** Leaks memory for this many turns. */
+  hoard(turns: number): void
+  /** Throws outside of any turn. */
+  crash(): void
+  /** Sends another actor a message that cannot be serialized, between two that can. */
+  tangle(to: string): void
+  /** Replies with a value that cannot be serialized. */
+  knot(): unknown
+  count(): number
+  /** Sends this many asks and tells in one turn. */
+  flood(flood: { readonly to: string; readonly asks: number; readonly tells: number; readonly timeoutMs: number }): void
+  tally(): Readonly<Record<string, number>>
+  note(text: string): void
+  /** Sends asks to another actor forever, each a millisecond after the previous reply or failure. */
+  pester(to: string): void
+  /** Logs the cluster time every `everyMs` of cluster time. */
+  tick(everyMs: number): void
+}
+
+export interface TraceReaderProtocol {
+  /** Returns the trace records since the previous call. */
+  read(): readonly TraceRecord[]
+}
+
+interface State {
+  readonly kept: unknown[]
+  readonly outcomes: Record<string, number>
+  notes: number
+}
+
+const pesterTimeoutMs = 60_000
+const readTimeoutMs = 60_000
+const bomb: PortKind<{ light(): void }> = { name: 'bomb' }
+
+function* askAndCount(to: Ref<MisbehavingProtocol>, timeoutMs: number, outcomes: Record<string, number>): Flow<void> {
+  const reply = yield* ask(to, timeoutMs, 'count')
+  const code = reply.ok ? 'answered' : `${reply.error.code} ${reply.error.definite ? 'definite' : 'indefinite'}`
+  outcomes[code] = (outcomes[code] ?? 0) + 1
+}
+
+const cyclic = (): unknown => {
+  const knot: { self?: unknown } = {}
+  knot.self = knot
+  return knot
+}
+
+const trouble: Actor<MisbehavingProtocol, void, State> = {
+  name: 'trouble',
+  ports: [bomb],
+  init: () => ({ kept: [], outcomes: {}, notes: 0 }),
+  mailboxMax: 1 << 20,
+  on: {
+    hang() {
+      for (;;);
+    },
+    stall: (_ctx, _state, ms) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms),
+    hoard(ctx, state, turns) {
+      state.kept.push(Array.from({ length: 2000 }, (_, i) => ({ i, text: `${turns} ${i}` })))
+      if (turns > 0) ctx.tell(ctx.self, 'hoard', turns - 1)
+    },
+    crash: ctx => ctx.tell(ctx.port(bomb), 'light'),
+    tangle(ctx, _state, to) {
+      ctx.tell(to as Ref<MisbehavingProtocol>, 'note', 'before')
+      ctx.tell(to as Ref<MisbehavingProtocol>, 'note', cyclic() as string)
+      ctx.tell(to as Ref<MisbehavingProtocol>, 'note', 'after')
+    },
+    knot: cyclic,
+    count: (_ctx, state) => state.notes,
+    flood(ctx, state, { to, asks, tells, timeoutMs }) {
+      const ref = to as Ref<MisbehavingProtocol>
+      for (let i = 0; i < tells; i++) ctx.tell(ref, 'note', 'flood')
+      for (let i = 0; i < asks; i++) ctx.run(askAndCount(ref, timeoutMs, state.outcomes))
+    },
+    tally: (_ctx, { outcomes }) => ({ ...outcomes }),
+    note: (_ctx, state) => {
+      state.notes++
+    },
+    pester(ctx, _state, to) {
+      function* askForever(): Flow<void> {
+        for (;;) {
+          yield* ask(to as Ref<MisbehavingProtocol>, pesterTimeoutMs, 'count')
+          yield* sleep('real', 1)
+        }
+      }
+      ctx.run(askForever())
+    },
+    tick(ctx, _state, everyMs) {
+      function* ticking(): Flow<void> {
+        for (;;) {
+          yield* sleep('cluster', everyMs)
+          ctx.log('tick', { clusterMs: ctx.clusterMs })
+        }
+      }
+      ctx.run(ticking())
+    }
+  }
+}
+
+const historian: Actor<TraceReaderProtocol, void, null> = {
+  name: 'historian',
+  ports: [tracePort],
+  init: () => null,
+  on: {
+    *read(ctx) {
+      const records: TraceRecord[] = []
+      for (;;) {
+        const next = yield* ask(ctx.port(tracePort), readTimeoutMs, 'next', { recordsMax: 100 })
+        if (!next.ok) return propagateFailure(next.error)
+        records.push(...next.value.records)
+        if (!next.value.isMore) return records
+      }
+    }
+  }
+}
+
+const bombPort = (): AnyActor => ({
+  name: 'bomb',
+  init: () => null,
+  on: {
+    light: () =>
+      void setTimeout(() => {
+        throw new Error('bang')
+      }, 1)
+  }
+})
+
+const extraActors: Readonly<Record<string, unknown>> = {
+  trouble,
+  historian,
+  'guarded-trouble': { ...trouble, name: 'guarded-trouble', guarded: true },
+  supervisor: supervisorOf(name => ({ name, init: () => undefined, on: {} }))
+}
+
+export const load: RosterModule['load'] = async name => (extraActors[name] as AnyActor | undefined) ?? castRoster.load(name)
+
+export const ports: RosterModule['ports'] = { ...castRoster.ports, bomb: async () => () => bombPort }

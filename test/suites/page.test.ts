@@ -1,3 +1,0 @@
-import { runSuite } from './shelf.js'
-
-await runSuite(['dashboard/'])
