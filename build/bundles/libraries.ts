@@ -83,14 +83,14 @@ export const externalLibrariesPlugin: Plugin = {
  * because just-bash loads each command, and its HTTP client, on first use.
  */
 async function withoutUnusedCommands(root: string): Promise<Plugin> {
-  const { libraryPrograms } = await import(pathToFileURL(`${root}dist/lib/containers/shell/node/programs/just-bash-programs.js`).href)
+  const { justBashPrograms } = await import(pathToFileURL(`${root}dist/lib/containers/shell/node/programs/just-bash-programs.js`).href)
   return {
     name: 'unused',
     setup({ onResolve, onLoad }) {
       onResolve({ filter: /^\.\/chunks\// }, ({ path, kind, importer }) => {
         const isCommand = kind === 'dynamic-import' && /just-bash.dist.bundle.index\.js$/.test(importer)
         const name = path.replace(/^\.\/chunks\/|-\w+\.js$/g, '')
-        return isCommand && !(name in libraryPrograms) ? { path: 'unused', namespace: 'unused' } : undefined
+        return isCommand && !(name in justBashPrograms) ? { path: 'unused', namespace: 'unused' } : undefined
       })
       onLoad({ filter: /./, namespace: 'unused' }, () => ({ contents: "throw new Error('this command of just-bash is not bundled')" }))
     }

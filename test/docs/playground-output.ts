@@ -90,7 +90,7 @@ const formatScores = ({ candidates, rows }) =>
 
 /** For a `kabuki sim` link, returns only the final result. */
 function linesOfSim({ workload, seed, options }) {
-  const run = workloads[workload].cast === 'store' ? runStore : runCluster
+  const run = workloads[workload].scope === 'store' ? runStore : runCluster
   const { violations, traceHash } = run(seed, { workload, options })
   return [...violations.map(({ guarantee }) => guarantee), `trace ${traceHash}`]
 }

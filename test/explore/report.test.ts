@@ -44,16 +44,16 @@ t.test('an exploration passes only if a fault fired and nothing is unresolved', 
     formatReportText(report({ ended: 'time', plans: plansWith('passed', 'not-played', 'not-fired') })),
     /no findings in 1 of 3 plans \(1.0s\)$/
   )
-  t.equal(report({ plans: [] }, { asked: 'none' }).result, 'passed', '--plan none')
+  t.equal(report({ plans: [] }, { selection: 'none' }).result, 'passed', '--plan none')
   const update = (outcome: string) => ({ plan: { id: 'update:a', text: '' }, outcome, ms: 1 })
-  t.equal(report({ plans: [update('passed')] }, { asked: 'some' }).result, 'passed', 'only an update plan was requested')
-  t.equal(report({ plans: [update('not-fired')] }, { asked: 'some' }).result, 'error', 'the requested update could not be compared')
+  t.equal(report({ plans: [update('passed')] }, { selection: 'some' }).result, 'passed', 'only an update plan was requested')
+  t.equal(report({ plans: [update('not-fired')] }, { selection: 'some' }).result, 'error', 'the requested update could not be compared')
   t.equal(
     report({ plans: [update('passed'), ...plansWith('not-fired')] }).result,
     'error',
     'a passing update does not count as a fired fault'
   )
-  t.hasStrict(report({ plans: plansWith('not-played') }, { asked: 'list' }), { result: 'passed', ended: 'listed' })
+  t.hasStrict(report({ plans: plansWith('not-played') }, { selection: 'list' }), { result: 'passed', ended: 'listed' })
 })
 
 t.test('an exploration that runs out of time passes only after half of its plans, or 50', async t => {
@@ -89,7 +89,7 @@ t.test('the report lists the fault kinds whose plans were not run', async t => {
     formatReportText(report({ ended: 'time', plans })),
     '\nNot run: 1 of 2 kill, 1 of 1 old-list.\npassed: no findings in 2 of 4 plans'
   )
-  t.notMatch(formatReportText(report({ plans }, { asked: 'list' })), 'Not run')
+  t.notMatch(formatReportText(report({ plans }, { selection: 'list' })), 'Not run')
 })
 
 t.test('findings come first, and unused permissions take one line unless they are requested', async t => {

@@ -57,7 +57,7 @@ t.test('a user can apply objects, kill the leader to cause an election, and dele
   t.equal(leadersOf(records).length, 2, 'a new leader is elected')
   t.not(leadersOf(records)[1], first)
   t.hasStrict(
-    records.filter(({ what }) => what === 'deed').map(({ text, isHarm }) => [text, isHarm]),
+    records.filter(({ what }) => what === 'deed').map(({ text, isDestructive }) => [text, isDestructive]),
     [
       ['You apply objects', false],
       [`You cut the power of ${first}`, true]
@@ -256,7 +256,7 @@ function newSession(run) {
       session.chronicle.add(records)
       session.chronicle.advanceTo(nowUs)
       session.longest = Math.max(session.longest, records.length)
-      session.conductor.taken()
+      session.conductor.acknowledgeBatch()
     },
     onSpeedChange: speed => session.speeds.push(speed),
     onStatus: text => session.told.push(text),
@@ -284,7 +284,7 @@ t.test('a rewound run continues as if the discarded part had never happened', as
   const session = newSession({ seed: 7, deeds: script.slice(0, 2), at: { atUs: 5 * second } })
   t.ok(session.until(() => session.conductor.nowUs >= 5 * second))
   const us = 3 * second
-  session.conductor.goOnFrom(us)
+  session.conductor.rewindTo(us)
   session.chronicle.truncate(us)
   session.conductor.perform(1, { action: 'cut', targets: ['worker-1'] })
   session.conductor.setSpeed(10)

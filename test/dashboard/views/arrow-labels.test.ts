@@ -37,7 +37,7 @@ const downArrow = (x, names, overrides = {}) => ({ x1: x, y1: 0, x2: x, y2: 200,
 
 t.test('a request is labelled left of its response, horizontally if there is space and otherwise along the arrow', async t => {
   const [requestLabel, responseLabel] = placeLabels(
-    [downArrow(200, ['acquire']), downArrow(201, ['token 1'], { y1: 200, y2: 0, isAnswer: true })],
+    [downArrow(200, ['acquire']), downArrow(201, ['token 1'], { y1: 200, y2: 0, isResponse: true })],
     area
   )
   t.strictSame([requestLabel.text, responseLabel.text], ['acquire ↓', 'token 1 ↑'])

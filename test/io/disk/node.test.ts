@@ -59,7 +59,7 @@ class HostDisk implements DiskHarness {
   }
 }
 
-const bundled = bundle('./actor-catalog.js')
+const bundled = bundle('../../io/disk/actor-catalog.js')
 
 diskConformance('the real disk', async () => {
   const small = SmallDisk.mount(16)

@@ -93,7 +93,7 @@ t.test('a mailbox keeps its order and size as it grows and empties', async t => 
 // and mistake a rejection for a reply.
 t.test('a rejection is recognized even if another bundle’s copy of the class created it', async t => {
   const copy = new URL('../../../lib/runtime/actor/contract.js?another', import.meta.url).href
-  const { Refusal: Other }: { Refusal: typeof Rejection } = await import(copy)
+  const { Rejection: Other }: { Rejection: typeof Rejection } = await import(copy)
   t.not(Other, Rejection)
   const rejecter = {
     name: 'refuser',

@@ -27,7 +27,7 @@ import { routeOutgoingConnections } from './outgoing-connections.js'
 type Main = (container: object) => unknown
 
 interface InternalMessages {
-  threadChanged(request: { readonly later: DeferredReply<unknown> }): void
+  threadChanged(request: { readonly deferredReply: DeferredReply<unknown> }): void
   loaded(outcome: { readonly error?: string }): void
   wrote(output: { readonly stream: 'stdout' | 'stderr'; readonly text: string }): void
   ended(exit: { readonly code: number; readonly detail?: string }): void
@@ -60,13 +60,12 @@ export const module =
         const deferredReply = (ctx as unknown as { defer(): DeferredReply<unknown> }).defer()
         // The call fails only while the cluster stops.
         services.directory.setChildPaused(address, isPaused).then(
-          () => post('threadChanged', { later: deferredReply }),
+          () => post('threadChanged', { deferredReply }),
           () => undefined
         )
         return deferredReply
       },
-      threadChanged: (ctx, _, { later: deferredReply }: Parameters<InternalMessages['threadChanged']>[0]) =>
-        ctx.reply(deferredReply, undefined),
+      threadChanged: (ctx, _, { deferredReply }: Parameters<InternalMessages['threadChanged']>[0]) => ctx.reply(deferredReply, undefined),
       loaded(ctx, _, { error }: { readonly error?: string }) {
         if (error !== undefined) running.close()
         if (pendingReply !== undefined) ctx.reply(pendingReply, error === undefined ? undefined : reject('invalid', error))

@@ -100,7 +100,7 @@ class Client {
 }
 
 interface Events {
-  finished(event: { readonly later: DeferredReply<unknown>; readonly outcome: unknown }): void
+  finished(event: { readonly deferredReply: DeferredReply<unknown>; readonly outcome: unknown }): void
 }
 
 export const loadClientSockets: PortLoader = async () => services => (_owner, post) => {
@@ -117,7 +117,7 @@ export const loadClientSockets: PortLoader = async () => services => (_owner, po
   }
   const respond = <R>(ctx: { defer(): DeferredReply<R> }, work: Promise<unknown>): DeferredReply<R> => {
     const deferredReply = ctx.defer()
-    void work.catch(errorToRejection).then(outcome => post('finished', { later: deferredReply, outcome }))
+    void work.catch(errorToRejection).then(outcome => post('finished', { deferredReply, outcome }))
     return deferredReply
   }
   const forward = async (operation: string, request: { readonly from?: string }): Promise<unknown> =>
@@ -133,7 +133,7 @@ export const loadClientSockets: PortLoader = async () => services => (_owner, po
       dial: (ctx, _state, request) => respond(ctx, forward('dial', request)),
       fetch: (ctx, _state, request) => respond(ctx, forward('fetch', request)),
       exchange: (ctx, _state, request) => respond(ctx, forward('exchange', request)),
-      finished: (ctx, _state, { later: deferredReply, outcome }) => ctx.reply(deferredReply, outcome)
+      finished: (ctx, _state, { deferredReply, outcome }) => ctx.reply(deferredReply, outcome)
     },
     stopping() {
       for (const client of clients.values()) client.close()

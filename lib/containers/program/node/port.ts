@@ -19,7 +19,7 @@ import { execInteractive, execute } from './exec.js'
 import { RunningProgram } from './running-program.js'
 
 interface InternalMessages {
-  worked(work: { readonly later: DeferredReply<unknown>; readonly outcome: unknown }): void
+  worked(work: { readonly deferredReply: DeferredReply<unknown>; readonly outcome: unknown }): void
   talked(session: { readonly sink: Sink<SessionResult>; readonly outcome: SessionResult | Rejection }): void
   asked(request: { readonly to: string; readonly type: string; readonly body: object; onReply(outcome: Outcome<unknown>): void }): void
   exited(exit: Parameters<ProgramOwner['programExit']>[0]): void
@@ -39,7 +39,7 @@ export const program =
     const sessionAborts = new Map<unknown, AbortController>() // The abort controller of each interactive session, keyed by its sink.
     const requesterFor = (to: string) => (type: string, body: object) => askViaPort(post, to, type, body)
     const replyWhenDone = <V>(deferredReply: DeferredReply<V>, work: Promise<V>): DeferredReply<V> => {
-      void work.catch(failed).then(outcome => post('worked', { later: deferredReply, outcome }))
+      void work.catch(failed).then(outcome => post('worked', { deferredReply, outcome }))
       return deferredReply
     }
     return definePort<ProgramProtocol & InternalMessages>({
@@ -67,7 +67,7 @@ export const program =
           void result.catch(failed).then(outcome => post('talked', { sink, outcome }))
           return sink
         },
-        worked: (ctx, _, { later: deferredReply, outcome }) => ctx.reply(deferredReply, outcome),
+        worked: (ctx, _, { deferredReply, outcome }) => ctx.reply(deferredReply, outcome),
         talked(_ctx, _, { sink, outcome }) {
           sessionAborts.delete(sink)
           if (!(outcome instanceof Rejection)) sink.push(outcome)
@@ -92,5 +92,5 @@ const askViaPort = (
 ): Promise<unknown> =>
   new Promise((resolve, reject) => {
     const onReply = (outcome: Outcome<unknown>): void => (outcome.ok ? resolve(outcome.value) : reject(new Error(outcome.error.detail)))
-    post('asked', { to, type, body, answered: onReply })
+    post('asked', { to, type, body, onReply })
   })

@@ -31,7 +31,7 @@ export const loadRunc: PortLoader = async () => services => (owner, post) => {
   const call = <V>(ctx: { defer(): DeferredReply<V> }, body: (runtime: NodeRuntime) => V | Promise<V>): DeferredReply<V> => {
     const deferredReply = ctx.defer()
     const settled = opened.then(body).catch(toRejection)
-    void settled.then(outcome => post('settled', { later: deferredReply, outcome }))
+    void settled.then(outcome => post('settled', { deferredReply, outcome }))
     return deferredReply
   }
   const stream = <S extends Sink<unknown>>(ctx: { stream(): S }, body: (runtime: NodeRuntime) => Readable): S =>

@@ -14,7 +14,7 @@ export const control = (): PortFactory => (_owner, post) =>
     on: {
       request(ctx, _state, { socket, method, params, timeoutMs }) {
         const deferredReply = ctx.defer()
-        const done = (outcome: unknown): void => post('answered', { later: deferredReply, outcome })
+        const done = (outcome: unknown): void => post('answered', { deferredReply, outcome })
         callControl(socket, { method, params }, timeoutMs).then(done, (error: Error) => done(reject('refused', error.message)))
         return deferredReply
       },

@@ -16,7 +16,7 @@ export const createCryptoPort = (): PortFactory => (_owner, post) => {
 
   /** Starts a job in libuv's thread pool, or rejects it if too many are in progress. */
   function startJob<V>(deferredReply: DeferredReply<V>, start: (done: (outcome: unknown) => void) => void): DeferredReply<V> {
-    const done = (outcome: unknown): void => post('made', { later: deferredReply, outcome })
+    const done = (outcome: unknown): void => post('made', { deferredReply, outcome })
     if (++jobsInProgress > concurrentHashesMax) done(reject('overloaded', `${concurrentHashesMax} hashes or keys are being made`))
     else start(done)
     return deferredReply

@@ -71,8 +71,8 @@ export const loadDns: PortLoader = async () => services => (owner, post) => {
       serve(ctx, _state, endpoint) {
         const deferredReply = ctx.defer()
         open(addresses, endpoint, servers, handleQuery).then(
-          outcome => post('opened', { later: deferredReply, outcome }),
-          error => post('opened', { later: deferredReply, outcome: errorToRejection(error) })
+          outcome => post('opened', { deferredReply, outcome }),
+          error => post('opened', { deferredReply, outcome: errorToRejection(error) })
         )
         return deferredReply
       },

@@ -18,7 +18,7 @@ import { dialHost, hasOwnNetwork } from '../../network/index.js'
 import { type GrpcClientProtocol, type GrpcConnectOptions, type GrpcUnaryCall, grpcCallsMax, grpcStreamsMax } from '../index.js'
 
 interface GrpcClientEvents extends ResponseStreamEvents {
-  answered(response: { readonly later: DeferredReply<Uint8Array>; readonly outcome: Uint8Array | Rejection }): void
+  answered(response: { readonly deferredReply: DeferredReply<Uint8Array>; readonly outcome: Uint8Array | Rejection }): void
 }
 
 interface State {
@@ -68,13 +68,13 @@ export const createGrpcClientPort = (): PortFactory => (_owner, post) => {
         const deferredReply = ctx.defer()
         channel.unary({ ...requestOf(state, call), timeoutMs: ctx.leftMs }, (result, response) =>
           post('answered', {
-            later: deferredReply,
+            deferredReply,
             outcome: toGrpcRejection(result) ?? response ?? failIndefinitely('INTERNAL', 'the answer is not one message')
           })
         )
         return deferredReply
       },
-      answered(ctx, state, { later: deferredReply, outcome }) {
+      answered(ctx, state, { deferredReply, outcome }) {
         state.calls--
         ctx.reply(deferredReply, outcome)
       },

@@ -11,7 +11,7 @@ import { type GrpcHealthProtocol, type GrpcHealthQuery, type GrpcHealthResponse,
 
 /** The messages that the port sends to itself when a check completes. */
 interface GrpcHealthEvents {
-  checked(check: { readonly later: DeferredReply<GrpcHealthResponse>; readonly outcome: GrpcHealthResponse | Rejection }): void
+  checked(check: { readonly deferredReply: DeferredReply<GrpcHealthResponse>; readonly outcome: GrpcHealthResponse | Rejection }): void
 }
 
 const responseBytesMax = 64 << 10
@@ -34,7 +34,7 @@ export const loadGrpcHealth: PortLoader = async () => services => (owner, post) 
           const done = (outcome: GrpcHealthResponse | Rejection): void => {
             if (!sockets.delete(socket)) return // The port was closed, or a result was already posted.
             socket.destroy()
-            post('checked', { later: deferredReply, outcome })
+            post('checked', { deferredReply, outcome })
           }
           if (error !== undefined) done(reject('unreachable', error.message))
           else check(socket, query, Math.max(1, deadlineMs - performance.now()), done)
@@ -42,7 +42,7 @@ export const loadGrpcHealth: PortLoader = async () => services => (owner, post) 
         sockets.add(socket)
         return deferredReply
       },
-      checked: (ctx, _state, { later: deferredReply, outcome }) => ctx.reply(deferredReply, outcome)
+      checked: (ctx, _state, { deferredReply, outcome }) => ctx.reply(deferredReply, outcome)
     },
     stopping() {
       for (const socket of sockets) socket.destroy()

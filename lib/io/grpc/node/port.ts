@@ -15,9 +15,9 @@ interface GrpcEvents {
   halfClosed(call: ServerCall): void
   gone(call: ServerCall): void
   drained(call: ServerCall): void
-  delivered(event: { readonly later: DeferredReply<object> }): void
+  delivered(event: { readonly deferredReply: DeferredReply<object> }): void
   listening(event: {
-    readonly later: DeferredReply<{ readonly port: number }>
+    readonly deferredReply: DeferredReply<{ readonly port: number }>
     readonly outcome: { readonly port: number } | Rejection
   }): void
 }
@@ -39,7 +39,7 @@ export const createGrpcPort = (): PortFactory => (owner, post) => {
     on: {
       listen(ctx, state, options) {
         const deferredReply = ctx.defer()
-        listen(state, options, events, outcome => post('listening', { later: deferredReply, outcome }))
+        listen(state, options, events, outcome => post('listening', { deferredReply, outcome }))
         return deferredReply
       },
       closeListener: (_ctx, { listeners }, address) => listeners.close(address),
@@ -48,10 +48,10 @@ export const createGrpcPort = (): PortFactory => (owner, post) => {
         const call = removeCall(state, id)
         if (call === undefined) return {}
         const deferredReply = ctx.defer()
-        call.deliver(frame, withinMs, () => post('delivered', { later: deferredReply }))
+        call.deliver(frame, withinMs, () => post('delivered', { deferredReply }))
         return deferredReply
       },
-      delivered: (ctx, _state, { later: deferredReply }) => ctx.reply(deferredReply, {}),
+      delivered: (ctx, _state, { deferredReply }) => ctx.reply(deferredReply, {}),
       send(ctx, state, { ids, frame }) {
         for (const id of ids) {
           const call = state.calls.get(id)
@@ -76,7 +76,7 @@ export const createGrpcPort = (): PortFactory => (owner, post) => {
       drained(ctx, state, { id }) {
         if (state.calls.has(id)) ctx.tell(state.owner, 'grpcDrained', { id })
       },
-      listening: (ctx, _state, { later: deferredReply, outcome }) => ctx.reply(deferredReply, outcome)
+      listening: (ctx, _state, { deferredReply, outcome }) => ctx.reply(deferredReply, outcome)
     },
     stopping: (_ctx, { listeners }) => listeners.closeAll()
   }

@@ -33,15 +33,15 @@ interface HttpEvents {
   gone(exchange: Exchange): void
   listening(event: ListenResult): void
   drained(event: PendingDrain): void
-  settled(event: { readonly later: DeferredReply<unknown>; readonly outcome: unknown }): void
+  settled(event: { readonly deferredReply: DeferredReply<unknown>; readonly outcome: unknown }): void
   run(action: () => void): void
 }
 interface ListenResult {
-  readonly later: DeferredReply<{ readonly port: number }>
+  readonly deferredReply: DeferredReply<{ readonly port: number }>
   readonly outcome: { readonly port: number } | Rejection
 }
 interface PendingDrain {
-  readonly later: DeferredReply<void>
+  readonly deferredReply: DeferredReply<void>
   waiting: number
 }
 
@@ -75,9 +75,7 @@ export const createHttpPort =
       on: {
         listen(ctx, state, options) {
           const deferredReply = ctx.defer()
-          state.listeners.listen(new HttpListener(options, events), options, outcome =>
-            post('listening', { later: deferredReply, outcome })
-          )
+          state.listeners.listen(new HttpListener(options, events), options, outcome => post('listening', { deferredReply, outcome }))
           return deferredReply
         },
         closeListener: (_ctx, { listeners }, listener) => listeners.close(listener),
@@ -116,13 +114,13 @@ export const createHttpPort =
         },
         ...(createStreamHandlers(network, machineOf(owner), exchanges, post) as StreamHandlers),
         run: (_ctx, _state, action) => void action(),
-        settled: (ctx, _state, { later: deferredReply, outcome }) => ctx.reply(deferredReply, outcome),
-        listening(ctx, state, { later: deferredReply, outcome }) {
+        settled: (ctx, _state, { deferredReply, outcome }) => ctx.reply(deferredReply, outcome),
+        listening(ctx, state, { deferredReply, outcome }) {
           ctx.reply(deferredReply, outcome)
           if ('port' in outcome) ctx.show({ listeners: state.listeners.size })
         },
         drained(ctx, _state, draining) {
-          if (--draining.waiting === 0) ctx.reply(draining.later, undefined)
+          if (--draining.waiting === 0) ctx.reply(draining.deferredReply, undefined)
         }
       },
       stopping: (_ctx, { listeners }) => listeners.closeAll()
@@ -157,7 +155,7 @@ function replyWhenClosed(
   deferredReply: DeferredReply<void>,
   post: (type: string, body: unknown) => void
 ): DeferredReply<void> {
-  exchange.onClosed(() => post('settled', { later: deferredReply, outcome: undefined }))
+  exchange.onClosed(() => post('settled', { deferredReply, outcome: undefined }))
   return deferredReply
 }
 
@@ -191,7 +189,7 @@ function writeAndAwaitDrain(
     const exchange = state.exchanges.get(id)
     if (exchange !== undefined && !exchange.writer.write(bytes) && !exchange.closed) full.push(exchange)
   }
-  const draining: PendingDrain = { later: deferredReply, waiting: full.length }
+  const draining: PendingDrain = { deferredReply, waiting: full.length }
   if (full.length === 0) post('drained', Object.assign(draining, { waiting: 1 }))
   for (const exchange of full) exchange.writer.onDrained(() => post('drained', draining))
   return deferredReply

@@ -10,7 +10,7 @@ import { grpcCodeName, grpcCodes } from '../../grpc/index.js'
 import { type LocalGrpcProtocol, type LocalSocket, localResponseBytesMax } from '../index.js'
 
 interface LocalGrpcEvents extends ResponseStreamEvents {
-  answered(response: { readonly later: DeferredReply<Uint8Array>; readonly outcome: Uint8Array | Rejection }): void
+  answered(response: { readonly deferredReply: DeferredReply<Uint8Array>; readonly outcome: Uint8Array | Rejection }): void
 }
 
 /** The channels by socket path. `file` identifies the socket file as of the last call. */
@@ -33,7 +33,7 @@ export const createLocalGrpcPort = (): PortFactory => (_owner, post) => {
         channel.unary({ method, message, responseBytesMax: localResponseBytesMax, timeoutMs, waitsForReady: true }, (result, response) => {
           const outcome =
             response === undefined ? rpcRejection(grpcCodes.internal, 'the answer is no message of gRPC') : new Uint8Array(response)
-          post('answered', { later: deferredReply, outcome: toRejection(result) ?? outcome })
+          post('answered', { deferredReply, outcome: toRejection(result) ?? outcome })
         })
         return deferredReply
       },
@@ -43,7 +43,7 @@ export const createLocalGrpcPort = (): PortFactory => (_owner, post) => {
         return streams.start(ctx.stream(), channel, { method, message, responseBytesMax: localResponseBytesMax })
       },
       received: (_ctx, _plugins, { sink }) => streams.flush(sink),
-      answered: (ctx, _plugins, { later: deferredReply, outcome }) => ctx.reply(deferredReply, outcome),
+      answered: (ctx, _plugins, { deferredReply, outcome }) => ctx.reply(deferredReply, outcome),
       sockets(_ctx, _plugins, { directory }) {
         try {
           return socketsIn(directory)

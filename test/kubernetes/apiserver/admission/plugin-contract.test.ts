@@ -94,7 +94,7 @@ t.test("a plugin's writes commit atomically with the object, and are recomputed 
         compares: [{ key, target: 'mod', result: 'equal', operand: revision }],
         ops: [{ type: 'put', key, value: new TextEncoder().encode(String(count + 1)) }],
         keys: [key],
-        refused([found]) {
+        onConflict([found]) {
           used.count = Number(new TextDecoder().decode(found.value))
           used.revision = found.modRevision
         }

@@ -38,7 +38,7 @@ export function createStreamHandlers(
   const sessions = new Map<number, CommandSession>()
   const replyWhenSettled = (ctx: DeferringContext, work: Promise<unknown>): unknown => {
     const deferredReply = ctx.defer()
-    void work.catch((error: Error) => reject('failed', error.message)).then(outcome => post('settled', { later: deferredReply, outcome }))
+    void work.catch((error: Error) => reject('failed', error.message)).then(outcome => post('settled', { deferredReply, outcome }))
     return deferredReply
   }
   const upgradeOf = (id: number): UpgradeExchange | undefined => {

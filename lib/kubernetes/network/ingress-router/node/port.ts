@@ -47,7 +47,7 @@ import {
 import { verifyPassword } from './htpasswd.js'
 
 interface RouterEvents {
-  routed(event: { readonly later: DeferredReply<unknown>; readonly outcome: unknown }): void
+  routed(event: { readonly deferredReply: DeferredReply<unknown>; readonly outcome: unknown }): void
 }
 
 const connectionsMax = 4_096
@@ -65,12 +65,12 @@ export const router =
         route(ctx, _state, table) {
           const deferred = ctx.defer()
           state.route(table).then(
-            outcome => post('routed', { later: deferred, outcome }),
-            error => post('routed', { later: deferred, outcome: errorToRejection(error) })
+            outcome => post('routed', { deferredReply: deferred, outcome }),
+            error => post('routed', { deferredReply: deferred, outcome: errorToRejection(error) })
           )
           return deferred
         },
-        routed: (ctx, _state, { later: deferred, outcome }) => ctx.reply(deferred, outcome)
+        routed: (ctx, _state, { deferredReply: deferred, outcome }) => ctx.reply(deferred, outcome)
       },
       stopping: () => state.close()
     })
