@@ -4,7 +4,7 @@ import { chmodSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
-import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
+import { type BuildOptions, build, type Metafile, type Plugin, transform } from 'esbuild'
 import { actorNames as catalog } from '../actors/catalog.js'
 import { sharedBundles } from '../lib/cluster/index.js'
 import { coldCacheName, loaderSource } from './bundles/code-cache-loader.js'
@@ -178,7 +178,7 @@ async function compile({ name, file, contents, actors }: CompiledProgram, outdir
     banner: { js: urlBanner }
   })
   if (hasSourceMaps) return built.metafile
-  const text = escapeNonAscii(built.outputFiles?.[0]?.text ?? '').replace(/\bimport\(/g, '__import(')
+  const text = escapeNonAscii(await shortenLocalNames(built.outputFiles?.[0]?.text ?? '')).replace(/\bimport\(/g, '__import(')
   const code = `(function (exports, require, module, __filename, __dirname, __import) {${text}\n})`
   writeFileSync(`${outdir}/code-${name}.js`, code)
   writeFileSync(`${outdir}/${coldCacheName(name)}`, new Script(code, { filename: `code-${name}.js` }).createCachedData())
@@ -216,4 +216,12 @@ function threadEntrySource(actors: readonly string[]): string {
     ${bundled.map(({ actor, name }) => `import { ${name} } from './actors/${actor}.js'`).join('\n')}
     const own = { ${bundled.map(({ actor, name }) => `'${actor}': ${name}`).join(', ')} }
     runWorker({ load: async name => own[name] ?? (await import(workerData.rosterUrl)).load(name) }, () => ports)`
+}
+
+/**
+ * Shortens local and private names, because every thread keeps the text of its bundle in memory. esbuild leaves a script's
+ * top-level names alone, so stack traces still name functions, classes and public methods.
+ */
+async function shortenLocalNames(script: string): Promise<string> {
+  return (await transform(script, { minifyIdentifiers: true, minifyWhitespace: true, target: 'node20' })).code
 }
