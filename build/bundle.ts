@@ -70,38 +70,7 @@ const precompiledUpPlugin: Plugin = {
 export async function bundle(): Promise<void> {
   const outdir = `${root}bundle`
   rmSync(outdir, { recursive: true, force: true })
-  const main = build({
-    ...common,
-    entryPoints: [
-      { in: `${root}bin/kabuki.js`, out: 'kabuki' },
-      { in: `${root}actors/catalog.js`, out: 'roster' }, // Released programs pass this file as `rosterUrl`.
-      ...Object.entries(lazyModules).map(([out, file]) => ({ in: `${root}${file}`, out })),
-      // The worker entry point for programs that supply their own actor catalog.
-      { in: `${root}lib/cluster/worker-main.js`, out: 'worker-main' },
-      ...['cluster', 'outer', 'janitor'].map(name => ({ in: `${root}bin/${name}-process.js`, out: `${name}-process` })),
-      { in: `${root}lib/testing/clock/node-preload.js`, out: 'clock-preload' },
-      { in: `${root}lib/containers/pod-network/node/tunnel-worker.js`, out: 'tunnel-worker' },
-      // The worker thread for one machine of `kabuki run`.
-      { in: `${root}lib/user-actors/threads/system-worker.js`, out: 'system-worker' },
-      // The thread pool and the seed runners of `kabuki sim`.
-      { in: `${root}lib/runtime/threads/seed-pool.js`, out: 'seed-pool' },
-      ...['store', 'system', 'cluster'].map(name => ({ in: `${root}lib/simulation/node/${name}-seed.js`, out: `${name}-seed` }))
-    ],
-    outdir,
-    // Bypassing the index modules lets each command load only the code that it calls.
-    plugins: [...common.plugins, precompiledUpPlugin, directImportsPlugin(/\/dist\/(bin|lib\/faults|lib\/user-actors\/threads)\/.*\.js$/)],
-    splitting: true,
-    format: 'esm',
-    banner: { js: requireBanner }
-  }).then(({ metafile }) => {
-    for (const file of Object.keys(metafile.outputs)) {
-      const text = readFileSync(`${checkout}${file}`, 'utf8')
-      if (text !== escapeNonAscii(text)) writeFileSync(`${checkout}${file}`, escapeNonAscii(text))
-    }
-    if (hasSourceMaps) chmodSync(`${outdir}/kabuki.js`, 0o755)
-    else addShellLauncher(`${outdir}/kabuki.js`)
-    return metafile
-  })
+  const main = bundleCommand(outdir)
   const compiled = [
     ...Object.entries(threadBundles).map(([name, actors]) =>
       compile({ name, file: `thread-${name}.cjs`, contents: threadEntrySource(actors), actors }, outdir)
@@ -135,6 +104,42 @@ export async function bundle(): Promise<void> {
   if (hasSourceMaps) return writeFileSync(`${outdir}/thread-container.cjs`, "require('./thread-containers.cjs')\n")
   writeContainerThread(outdir)
   await warmCaches(outdir)
+}
+
+/** Bundles the command, and the processes and workers that it starts, as ES modules that share chunks. */
+function bundleCommand(outdir: string): Promise<Metafile> {
+  return build({
+    ...common,
+    entryPoints: [
+      { in: `${root}bin/kabuki.js`, out: 'kabuki' },
+      { in: `${root}actors/catalog.js`, out: 'roster' }, // Released programs pass this file as `rosterUrl`.
+      ...Object.entries(lazyModules).map(([out, file]) => ({ in: `${root}${file}`, out })),
+      // The worker entry point for programs that supply their own actor catalog.
+      { in: `${root}lib/cluster/worker-main.js`, out: 'worker-main' },
+      ...['cluster', 'outer', 'janitor'].map(name => ({ in: `${root}bin/${name}-process.js`, out: `${name}-process` })),
+      { in: `${root}lib/testing/clock/node-preload.js`, out: 'clock-preload' },
+      { in: `${root}lib/containers/pod-network/node/tunnel-worker.js`, out: 'tunnel-worker' },
+      // The worker thread for one machine of `kabuki run`.
+      { in: `${root}lib/user-actors/threads/system-worker.js`, out: 'system-worker' },
+      // The thread pool and the seed runners of `kabuki sim`.
+      { in: `${root}lib/runtime/threads/seed-pool.js`, out: 'seed-pool' },
+      ...['store', 'system', 'cluster'].map(name => ({ in: `${root}lib/simulation/node/${name}-seed.js`, out: `${name}-seed` }))
+    ],
+    outdir,
+    // Bypassing the index modules lets each command load only the code that it calls.
+    plugins: [...common.plugins, precompiledUpPlugin, directImportsPlugin(/\/dist\/(bin|lib\/faults|lib\/user-actors\/threads)\/.*\.js$/)],
+    splitting: true,
+    format: 'esm',
+    banner: { js: requireBanner }
+  }).then(({ metafile }) => {
+    for (const file of Object.keys(metafile.outputs)) {
+      const text = readFileSync(`${checkout}${file}`, 'utf8')
+      if (text !== escapeNonAscii(text)) writeFileSync(`${checkout}${file}`, escapeNonAscii(text))
+    }
+    if (hasSourceMaps) chmodSync(`${outdir}/kabuki.js`, 0o755)
+    else addShellLauncher(`${outdir}/kabuki.js`)
+    return metafile
+  })
 }
 
 /**

@@ -89,9 +89,7 @@ export async function assembleCluster(
 ): Promise<ClusterAssembly> {
   const { dataDir, port } = resources
   const progress = options.onProgress ?? (() => undefined)
-  if (port !== (options.port ?? portDefault)) progress(`port ${options.port ?? portDefault} is taken: the API is on ${port}`)
-  if (resources.addresses.loopback === 'one')
-    progress('this system has no loopback address but 127.0.0.1: NodePorts listen there, and events show where pods and services are')
+  reportAddressFallbacks(resources, options, progress)
   await checkAdvertised(config, port)
   const onDisk = readStoredCluster(dataDir, config.etcd === undefined ? config.stores : 0)
   const { kubernetesVersion: previousVersion = defaultVersion, isNew } = onDisk.facts
@@ -138,18 +136,15 @@ export async function assembleCluster(
     if (host !== undefined) runtime.addresses.note('TCP', host, port, port)
   await relayAdvertised(config, port, runtime.addresses)
   if (config.allowHostPorts.length > 0) await allowHostPorts(runtime, config.allowHostPorts)
-  return {
-    stored: { ...stored, facts: metadata },
-    resources,
-    pki,
-    signingKeyPem,
-    token,
-    membership,
-    runtime,
-    config,
-    topology: topology,
-    buildTopology: topologyOf
-  }
+  const updated = { ...stored, facts: metadata }
+  return { stored: updated, resources, pki, signingKeyPem, token, membership, runtime, config, topology, buildTopology: topologyOf }
+}
+
+/** Notifies the user if the host could not provide the requested port or a range of loopback addresses. */
+function reportAddressFallbacks({ port, addresses }: HostResources, options: ClusterOptions, progress: (line: string) => void): void {
+  if (port !== (options.port ?? portDefault)) progress(`port ${options.port ?? portDefault} is taken: the API is on ${port}`)
+  if (addresses.loopback === 'one')
+    progress('this system has no loopback address but 127.0.0.1: NodePorts listen there, and events show where pods and services are')
 }
 
 function environmentOf(

@@ -1,3 +1,5 @@
+// Defines the images that a user supplies from the host.
+
 import type { ProgramImage } from '../program/index.js'
 import type { ShellFiles } from '../shell/index.js'
 import type { Image } from './program.js'

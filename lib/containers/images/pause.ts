@@ -1,6 +1,7 @@
+// A stand-in for the pause image, which does nothing until a signal stops it.
+
 import type { Image } from './program.js'
 
-/** A stand-in for the pause image, which does nothing until a signal stops it. */
 export const pause: Image = {
   repositories: ['registry.k8s.io/pause', 'docker.io/library/pause', 'docker.io/rancher/mirrored-pause'],
   entrypoint: ['/pause'],

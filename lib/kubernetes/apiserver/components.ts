@@ -40,32 +40,14 @@ import { enabledVirtualResources, type VirtualContext } from './virtual/virtual-
 export type ApiServerComponents = ReturnType<typeof createComponents>
 
 export function createComponents(ctx: ServerContext, options: ServerOptions) {
-  const { gates, ranges, kubeletClient, frontProxy, clientCaPem, signingKeyPem, controlSocket, isShared = false, settings = {} } = options
+  const { gates, ranges, kubeletClient, frontProxy, clientCaPem, controlSocket, isShared = false, settings = {} } = options
   const { isPlain = false, schedulerLease = 'kube-scheduler', proxies } = settings
 
-  const catalogue: Catalogue = new Catalogue(options.kinds, { get: name => schemas.schemas.get(name) })
-  const schemas = new ServedSchemas(catalogue)
+  const { schemas, reader, metrics, storage, scheme } = createStorage(ctx, options)
+  const { catalogue, cache } = reader
   const { decoders } = schemas
-  const cache = new WatchCache(catalogue)
-  const reader: CacheReader = { ctx, catalogue, cache, gates }
-  const transformer = new EncryptionTransformer(ctx, catalogue, settings.encryption?.sealings, gates)
-  const store = new StoreClient(options.stores, ctx, options.findStores, transformer)
-  const metrics = new Metrics()
-  const storage: Storage = { ...reader, store, transformer, metrics, ages: isShared ? new RevisionAges() : undefined }
-  const scheme: Scheme = { ...reader, kubeletClient, schemas: schemas.schemas, decoders, definitions: new CrdRegistry(catalogue, gates) }
-
-  const signingKey = signingKeyPem === undefined ? undefined : new SigningKey(ctx, signingKeyPem)
-  const listedTokens = new Map(options.listedTokens?.map(({ token, user }) => [token, user]))
-  const authentication: AuthenticationContext = {
-    ...reader,
-    signingKey,
-    issuers: options.issuers ?? [issuerDefault],
-    listedTokens,
-    isShared
-  }
-  const authenticator = new RequestAuthenticator(ctx, settings)
-  const authorizers = authorizersOf(ctx, options)
-  const authorization: AuthorizationContext = { authorizers, roles: new RoleIndex(cache, gates), relations: new PodRelations(cache) }
+  const auth = createAuth(reader, options)
+  const { authentication, authorization } = auth
   const audit = settings.audit && new AuditLog(ctx, settings.audit)
   const flowControl = new FlowControl(reader)
 
@@ -79,7 +61,7 @@ export function createComponents(ctx: ServerContext, options: ServerOptions) {
     joins,
     ranges,
     podsMax: options.limits?.podsMax ?? podsMaxDefault,
-    mountsTokens: signingKey !== undefined,
+    mountsTokens: authentication.signingKey !== undefined,
     isPlain
   }
   const { admissionPlugins: enabled = [], disabledAdmissionPlugins: disabled = [] } = options
@@ -99,44 +81,51 @@ export function createComponents(ctx: ServerContext, options: ServerOptions) {
   const virtuals = enabledVirtualResources(isPlain, controlSocket !== undefined, gates)
   const controlContext = { controlSocket, keyedQueue, schemas: schemas.schemas, kabukiApiWatches: { count: 0 } }
   const scraping = { ...reader, kubeletClient, joins }
-  const virtual: VirtualContext = {
-    ...scraping,
-    ...controlContext,
-    resources: virtuals,
-    decoders,
-    authorization,
-    authentication,
-    authenticator
-  }
-  const aggregation: AggregationContext = {
-    ...reader,
-    kubeletClient,
-    frontProxy,
-    remotes: new RemoteApiServices(cache, catalogue, virtuals)
-  }
+  const virtual: VirtualContext = { ...scraping, ...controlContext, resources: virtuals, decoders, ...auth }
+  const remotes = new RemoteApiServices(cache, catalogue, virtuals)
+  const aggregation: AggregationContext = { ...reader, kubeletClient, frontProxy, remotes }
   const monitoring: MonitoringContext = { ...storage, metrics, flowControl, audit, flags: flagsOf(options), startedMs: ctx.clusterMs }
   const paths: NonResourceContext = { discovery: { ...aggregation, virtuals }, monitoring, authentication }
-  const bootstrap: BootstrapContext = {
-    ...storage,
-    serviceCidrs: ranges.serviceCidrs,
-    trust: { clientCaPem, frontProxy, proxies },
-    isPlain,
+  const trust = { clientCaPem, frontProxy, proxies }
+  const bootstrap: BootstrapContext = { ...storage, serviceCidrs: ranges.serviceCidrs, trust, isPlain, isShared }
+
+  const filterDependencies = { ...auth, audit, flowControl, metrics, aggregation, registry, virtual, paths }
+  return { ...filterDependencies, ctx, gates, settings, storage, schemas, bootstrap, pluginContext, keyedQueue, joins, expiry }
+}
+
+/** Creates the components that decode, store and cache objects. */
+function createStorage(ctx: ServerContext, options: ServerOptions) {
+  const { gates, kubeletClient, isShared = false, settings = {} } = options
+  const catalogue: Catalogue = new Catalogue(options.kinds, { get: name => schemas.schemas.get(name) })
+  const schemas = new ServedSchemas(catalogue)
+  const { decoders } = schemas
+  const cache = new WatchCache(catalogue)
+  const reader: CacheReader = { ctx, catalogue, cache, gates }
+  const transformer = new EncryptionTransformer(ctx, catalogue, settings.encryption?.sealings, gates)
+  const store = new StoreClient(options.stores, ctx, options.findStores, transformer)
+  const metrics = new Metrics()
+  const storage: Storage = { ...reader, store, transformer, metrics, ages: isShared ? new RevisionAges() : undefined }
+  const scheme: Scheme = { ...reader, kubeletClient, schemas: schemas.schemas, decoders, definitions: new CrdRegistry(catalogue, gates) }
+  return { schemas, reader, metrics, storage, scheme }
+}
+
+/** Creates the components that authenticate and authorize requests. */
+function createAuth(reader: CacheReader, options: ServerOptions) {
+  const { ctx, cache, gates } = reader
+  const { signingKeyPem, isShared = false, settings = {} } = options
+  const signingKey = signingKeyPem === undefined ? undefined : new SigningKey(ctx, signingKeyPem)
+  const listedTokens = new Map(options.listedTokens?.map(({ token, user }) => [token, user]))
+  const authentication: AuthenticationContext = {
+    ...reader,
+    signingKey,
+    issuers: options.issuers ?? [issuerDefault],
+    listedTokens,
     isShared
   }
-
-  const filterDependencies = {
-    authenticator,
-    authentication,
-    authorization,
-    audit,
-    flowControl,
-    metrics,
-    aggregation,
-    registry,
-    virtual,
-    paths
-  }
-  return { ...filterDependencies, ctx, gates, settings, storage, schemas, bootstrap, pluginContext, keyedQueue, joins, expiry }
+  const authenticator = new RequestAuthenticator(ctx, settings)
+  const authorizers = authorizersOf(ctx, options)
+  const authorization: AuthorizationContext = { authorizers, roles: new RoleIndex(cache, gates), relations: new PodRelations(cache) }
+  return { authenticator, authentication, authorization }
 }
 
 /** Returns the flags that the user passed, plus three that have a value on every server. */

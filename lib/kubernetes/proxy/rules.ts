@@ -75,7 +75,6 @@ export function explainUnproxied({ metadata, spec }: Service): string | undefine
 
 /** Returns the rules of one Service. There are none if it has no cluster IP or belongs to another proxy. */
 export function rulesOf(service: Service, slices: readonly EndpointSlice[], view: ProxyNodeView): ProxyRule[] {
-  const { node, nodeAddresses } = view
   const { spec, metadata } = service
   if (spec.clusterIP === undefined || explainUnproxied(service) !== undefined) return []
   const affinityMs =
@@ -86,17 +85,7 @@ export function rulesOf(service: Service, slices: readonly EndpointSlice[], view
   const rules: ProxyRule[] = []
   for (const port of spec.ports ?? []) {
     if (port.protocol === 'SCTP') continue
-    const byFamily = families.map(family => {
-      const candidates = candidatesOf(port, slices, family)
-      const all = usableEndpoints(applyTopologyHints(candidates, view))
-      const local = usableEndpoints(candidates.filter(candidate => candidate.node === node))
-      return {
-        family,
-        all,
-        external: spec.externalTrafficPolicy === 'Local' ? local : all,
-        internal: spec.internalTrafficPolicy === 'Local' ? local : all
-      }
-    })
+    const byFamily = families.map(family => ({ family, ...selectEndpoints(service, candidatesOf(port, slices, family), view) }))
     const servicePort = `${metadata.namespace}/${metadata.name}:${port.name ?? ''}/${port.protocol ?? 'TCP'}`
     const add = (
       address: string,
@@ -141,9 +130,20 @@ export function rulesOf(service: Service, slices: readonly EndpointSlice[], view
       if (ip !== undefined && ipMode !== 'Proxy') add(ip, port.port, 'external', sources.length > 0 ? { sources } : {})
     const { nodePort = 0 } = port
     // A node's IPv6 address forwards to the same endpoints as its IPv4 address.
-    if (nodePort > 0) for (const address of nodeAddresses) add(address, nodePort, 'external', {}, families[0])
+    if (nodePort > 0) for (const address of view.nodeAddresses) add(address, nodePort, 'external', {}, families[0])
   }
   return rules
+}
+
+/** Returns all usable endpoints, and those that the Service's external and internal traffic policies allow. */
+function selectEndpoints({ spec }: Service, candidates: Candidate[], view: ProxyNodeView) {
+  const all = usableEndpoints(applyTopologyHints(candidates, view))
+  const local = usableEndpoints(candidates.filter(candidate => candidate.node === view.node))
+  return {
+    all,
+    external: spec.externalTrafficPolicy === 'Local' ? local : all,
+    internal: spec.internalTrafficPolicy === 'Local' ? local : all
+  }
 }
 
 function backendsOf(external: readonly Destination[], internal: readonly Destination[]): Pick<ServiceListener, 'backends'> {

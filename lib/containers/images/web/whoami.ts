@@ -1,6 +1,7 @@
 // A stand-in for whoami, which responds with the pod's identity and the request. Examples of ingresses and load
 // balancers often use it as a backend.
 
+import type { HttpRequest } from '../../../io/http/index.js'
 import { fieldValues } from '../../../io/sockets/index.js'
 import { GoFlags } from '../go-flags.js'
 import type { Image, ProgramContext, ProgramHandlers } from '../program.js'
@@ -29,9 +30,6 @@ function start(process: ProgramContext): ProgramHandlers {
   return serveHttp(process, port, request => {
     const { method, path, headers, body, remoteAddress } = request
     const { host = '', ...others } = headers
-    const headerLines = Object.keys(others).flatMap(header =>
-      fieldValues(request, header).map(value => [titleCase(header), value] as const)
-    )
     const showsEnv = parseQuery(path).env === 'true'
     switch (path.split('?', 1)[0]) {
       case '/health':
@@ -64,17 +62,17 @@ function start(process: ProgramContext): ProgramHandlers {
           `${method} ${path} HTTP/1.1`,
           `Host: ${host}`
         ]
-        const lines = [
-          ...(name === '' ? [] : [`Name: ${name}`]),
-          ...summary,
-          ...headerLines.map(([header, value]) => `${header}: ${value}`),
-          ''
-        ]
+        const lines = [...(name === '' ? [] : [`Name: ${name}`]), ...summary, ...formatHeaders(request, Object.keys(others)), '']
         if (showsEnv) lines.push(...Object.entries(env).map(([variable, value]) => `${variable}=${value}`))
         return textResponse(200, `${lines.join('\n')}\n`)
       }
     }
   })
+}
+
+/** Returns one `Name: value` line for each value of the named headers. */
+function formatHeaders(request: HttpRequest, names: readonly string[]): string[] {
+  return names.flatMap(name => fieldValues(request, name).map(value => `${titleCase(name)}: ${value}`))
 }
 
 /** Converts a header name to Go's canonical form, such as `Content-Type`. */

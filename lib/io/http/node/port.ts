@@ -51,6 +51,7 @@ interface State {
   readonly exchanges: Map<number, Exchange>
 }
 
+type ResponseHandlers = Pick<Actor<HttpProtocol & HttpEvents, undefined, State>['on'], 'respond' | 'begin' | 'write' | 'end' | 'abort'>
 type StreamHandlers = Pick<Actor<HttpProtocol, undefined, State>['on'], keyof HttpStreamsProtocol>
 
 /** Without `services`, the port cannot reach other servers and so cannot relay requests. */
@@ -58,16 +59,8 @@ export const createHttpPort =
   (services?: PortServices): PortFactory =>
   (owner, post) => {
     const network = services && new Network(services)
-    let lastId = 0
     const exchanges = new Map<number, Exchange>()
-    const events: HttpListenerEvents = {
-      nameOf: (address: string) => network?.addresses.nameOf(address) ?? address,
-      secured: (socket, commonName) => network?.accept(socket, commonName, machineOf(owner)),
-      ...(network?.addresses.hasGuests === true && { isRemote: (name: string) => network.addresses.isGuest(name) }),
-      nextExchangeId: () => ++lastId,
-      request: (exchange: Exchange, request: HttpRequest) => post('began', { exchange, request }),
-      closed: (exchange: Exchange) => (exchanges.has(exchange.id) ? post('gone', exchange) : undefined)
-    }
+    const events = createListenerEvents(network, owner, exchanges, post)
     const port: Actor<HttpProtocol & HttpEvents, undefined, State> = {
       name: 'http',
       guarded: true,
@@ -80,27 +73,7 @@ export const createHttpPort =
         },
         closeListener: (_ctx, { listeners }, listener) => listeners.close(listener),
         identify: (_ctx, { listeners }, listener) => rejectOnThrow('invalid', () => listeners.at(listener)?.setCertificate(listener)),
-        respond(ctx, state, response) {
-          const exchange = respond(state, response)
-          const isAwaited = exchange !== undefined && !exchange.closed && ctx.leftMs !== Number.POSITIVE_INFINITY
-          return isAwaited ? replyWhenClosed(exchange, ctx.defer(), post) : undefined
-        },
-        begin: (_ctx, state, head) => startResponse(state.exchanges.get(head.id), head),
-        write(ctx, state, { ids, bytes }) {
-          if (ctx.leftMs !== Number.POSITIVE_INFINITY) return writeAndAwaitDrain(state, ids, bytes, ctx.defer(), post)
-          for (const stalled of writeAndFindStalled(state, ids, bytes)) ctx.tell(state.owner, 'httpStalled', stalled)
-        },
-        end(_ctx, state, { ids }) {
-          for (const id of ids) {
-            const exchange = removeExchange(state, id)
-            if (exchange === undefined) continue
-            exchange.responded = true
-            exchange.writer.end()
-          }
-        },
-        abort(_ctx, state, { ids }) {
-          for (const id of ids) removeExchange(state, id)?.abort()
-        },
+        ...createResponseHandlers(post),
         authenticated: (_ctx, state, { id }) => state.exchanges.get(id)?.authenticated(),
         resetConnection: (_ctx, state, { id }) => removeExchange(state, id)?.resetConnection(),
         dropConnection: (_ctx, state, { id }) => removeExchange(state, id)?.dropConnection(),
@@ -127,6 +100,51 @@ export const createHttpPort =
     }
     return port as AnyActor
   }
+
+/** Creates the callbacks through which the listeners report connections and requests to the port. */
+function createListenerEvents(
+  network: Network | undefined,
+  owner: string,
+  exchanges: State['exchanges'],
+  post: (type: string, body: unknown) => void
+): HttpListenerEvents {
+  let lastId = 0
+  return {
+    nameOf: (address: string) => network?.addresses.nameOf(address) ?? address,
+    secured: (socket, commonName) => network?.accept(socket, commonName, machineOf(owner)),
+    ...(network?.addresses.hasGuests === true && { isRemote: (name: string) => network.addresses.isGuest(name) }),
+    nextExchangeId: () => ++lastId,
+    request: (exchange: Exchange, request: HttpRequest) => post('began', { exchange, request }),
+    closed: (exchange: Exchange) => (exchanges.has(exchange.id) ? post('gone', exchange) : undefined)
+  }
+}
+
+/** Creates the handlers of the messages that send, stream or abort a response. */
+function createResponseHandlers(post: (type: string, body: unknown) => void): ResponseHandlers {
+  return {
+    respond(ctx, state, response) {
+      const exchange = respond(state, response)
+      const isAwaited = exchange !== undefined && !exchange.closed && ctx.leftMs !== Number.POSITIVE_INFINITY
+      return isAwaited ? replyWhenClosed(exchange, ctx.defer(), post) : undefined
+    },
+    begin: (_ctx, state, head) => startResponse(state.exchanges.get(head.id), head),
+    write(ctx, state, { ids, bytes }) {
+      if (ctx.leftMs !== Number.POSITIVE_INFINITY) return writeAndAwaitDrain(state, ids, bytes, ctx.defer(), post)
+      for (const stalled of writeAndFindStalled(state, ids, bytes)) ctx.tell(state.owner, 'httpStalled', stalled)
+    },
+    end(_ctx, state, { ids }) {
+      for (const id of ids) {
+        const exchange = removeExchange(state, id)
+        if (exchange === undefined) continue
+        exchange.responded = true
+        exchange.writer.end()
+      }
+    },
+    abort(_ctx, state, { ids }) {
+      for (const id of ids) removeExchange(state, id)?.abort()
+    }
+  }
+}
 
 function startResponse(exchange: Exchange | undefined, { status, headers, encoding }: Omit<HttpResponse, 'body'>): void {
   if (exchange === undefined || encoding === undefined) return exchange?.begin(status, headers)

@@ -89,12 +89,8 @@ export function* guaranteedUpdate(
     const removed = decision.kind === 'remove'
     if (dryRun) return { entry: entryAt(entry.revision), removed }
     const { txnParts } = decision
-    const written = yield* writeObject(registry, call, {
-      key,
-      expectedRevision: entry.revision,
-      value: removed ? undefined : next,
-      txnParts
-    })
+    const value = removed ? undefined : next
+    const written = yield* writeObject(registry, call, { key, expectedRevision: entry.revision, value, txnParts })
     if (written.ok) return { entry: entryAt(written.revision), removed }
     if (shrinkIfTooLarge(call, written, object)) {
       dropsManagedFields = true

@@ -55,7 +55,10 @@ export const isCanary = (ingress: Ingress): boolean => nginxAnnotationsOf(ingres
 
 export function routeOptionsOf(ingress: Ingress, secrets: ReadonlyMap<string, Secret>): RouteOptions | undefined {
   const annotations = nginxAnnotationsOf(ingress)
-  const parseRanges = (name: string): readonly string[] | undefined => annotations[name]?.split(',').flatMap(range => toCidr(range.trim()))
+  const parseRanges = (name: string): readonly string[] | undefined =>
+    getOwn(annotations, name)
+      ?.split(',')
+      .flatMap(range => toCidr(range.trim()))
   const seconds = Number(annotations['proxy-read-timeout'])
   const options: Partial<Record<keyof RouteOptions, unknown>> = {
     redirect: redirectOf(annotations),
