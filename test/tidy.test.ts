@@ -82,7 +82,7 @@ const rules: readonly Rule[] = [
       ['lib/runtime/sim/world.ts', "import type { Runtime } from '../threads/index.js'"],
       ['lib/kubernetes/apiserver/verbs.ts', "import { type ApiProtocol, ApiClient } from '../client/index.js'"],
       ['lib/kubernetes/kinds/core/pod.ts', "const late = import('../../client/index.js')"],
-      ['lib/runtime/novelty/new.ts', '// a folder nobody knows']
+      ['lib/runtime/novelty/new.ts', '// a folder that is not in the layout']
     ],
     good: [
       'lib/kubernetes/apiserver/verbs.ts',
@@ -105,7 +105,7 @@ const rules: readonly Rule[] = [
     name: 'every folder has an index file',
     check: sources => checkEntryPointsExist(sources),
     bad: [['lib/kubernetes/proxy/rules.ts', '// rules']],
-    good: ['lib/kubernetes/proxy/index.ts', '// door']
+    good: ['lib/kubernetes/proxy/index.ts', '// entry point']
   },
   {
     name: 'actors import only types from each other',
@@ -310,6 +310,7 @@ t.test("the function scanner finds each function's name and line count", async t
     ['class A {\n  m<T>(x: T): Map<string, T[]> | undefined {\n    if (x) {\n    }\n  }\n}', 'm 4'],
     ['for (;;) {\n}\nwhile (f()) {\n}', ''],
     ['type F = (a: 1) => void\nconst x = a ? f(b) : { c: 1 }', ''],
+    ['const x = a ? f() : { b: 1 }\nexport class C {\n}', ''],
     ['*next(ms = 0): Flow<Batch<I>> {\n}', 'next 2'],
     ['const f = (a: A): B => (c, d) => {\n}', 'f 2'],
     ['f(x => {\n}, function (y) {\n})', 'function at line 1 2, function 2'],

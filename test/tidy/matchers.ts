@@ -15,9 +15,9 @@ export function checkStrictMatchers(sources: readonly Source[]): string[] {
     const code = tokens.filter(({ kind }) => kind !== 'comment')
     return code.flatMap(({ kind, text, line }, at) => {
       if (kind !== 'word' || code[at - 2]?.text !== 't' || !isPunctuation(code[at - 1], '.') || !isPunctuation(code[at + 1], '(')) return []
-      if (Object.hasOwn(stricter, text)) return [`${path}:${line} t.${text} takes '1' for 1: write t.${stricter[text]}`]
+      if (Object.hasOwn(stricter, text)) return [`${path}:${line} t.${text} treats '1' as equal to 1: use t.${stricter[text]}`]
       if (!partial.includes(text) || !hasEmpty(patternAt(code, at + 2))) return []
-      return [`${path}:${line} anything meets an empty pattern of t.${text}: use t.strictSame, or { length: 0 } in t.match`]
+      return [`${path}:${line} an empty pattern in t.${text} matches any array or object: use t.strictSame, or { length: 0 } in t.match`]
     })
   })
 }

@@ -12,7 +12,6 @@ import {
   fileLinesMax,
   functionLinesMax,
   globalsFile,
-  headerless,
   layers,
   layout,
   longFiles,
@@ -74,10 +73,10 @@ export function checkLayoutOrder(table: Layout = layout, order: readonly string[
   let lastLayer = 0
   for (const [name, { imports, types = [] }] of Object.entries(table)) {
     const layer = order.findIndex(candidate => name === candidate || (candidate !== 'lib' && name.startsWith(`${candidate}/`)))
-    if (layer < lastLayer) problems.push(`layout: ${name} stands outside its district; move its line, or add the district`)
+    if (layer < lastLayer) problems.push(`layout: ${name} is listed outside its layer; move its row, or add the layer`)
     lastLayer = Math.max(layer, lastLayer)
     for (const below of [...imports, ...types]) {
-      if (below !== '*' && !seen.has(below)) problems.push(`layout: ${name} may not import ${below}, which does not stand before it`)
+      if (below !== '*' && !seen.has(below)) problems.push(`layout: ${name} may not import ${below}, which is not listed before it`)
     }
     seen.add(name)
   }
@@ -100,7 +99,7 @@ export function checkPartImports(sources: readonly Source[], table: Layout = lay
       const target = resolve(path, from)
       if (!isRelative(from) || folderOf(target) !== folder || (typeOnly && partsShareTypes)) continue
       if (rankOf(partOf(target)) > rankOf(ownPart))
-        problems.push(`${path}:${line} imports ${from}, which stands above ${ownPart}; move the code down`)
+        problems.push(`${path}:${line} imports ${from}, which is listed after ${ownPart}; move the code to a lower subfolder`)
     }
   }
   return problems
@@ -112,14 +111,16 @@ export function checkFolderImports(sources: readonly Source[], table: Layout = l
     const folder = folderOf(path)
     const row = table[folder]
     if (row === undefined) {
-      problems.add(`${folder} is not in the layout: add a line for it in test/tidy/layout.ts`)
+      problems.add(`${folder} is not in the layout: add a row for it in test/tidy/layout.ts`)
       continue
     }
     for (const { from, typeOnly, line } of imports.filter(({ from }) => isRelative(from))) {
       const target = folderOf(resolve(path, from))
       if (target === folder || allows(row.imports, target) || (typeOnly && allows(row.types, target))) continue
-      const why = allows(row.types, target) ? `only types of ${target} (write \`import type\`)` : `nothing of ${target}`
-      problems.add(`${path}:${line} imports ${from}: ${folder} may import ${why}; move the code down, or weigh a change of the layout`)
+      const why = allows(row.types, target) ? `only types from ${target} (write \`import type\`)` : `nothing from ${target}`
+      problems.add(
+        `${path}:${line} imports ${from}: ${folder} may import ${why}; move the code to a lower layer, or consider changing the layout`
+      )
     }
   }
   return [...problems]
@@ -136,7 +137,9 @@ export function checkEntryPointImports(sources: readonly Source[], entryPoints: 
       if (target === folder) continue
       const files = entryPoints[target]?.files ?? ['index']
       if (files.some(file => resolved === `${target}/${file}`)) continue
-      problems.push(`${path}:${line} imports ${from}: go through the door, ${target}/${files[0] ?? '(none)'}.js, and export the name there`)
+      problems.push(
+        `${path}:${line} imports ${from}: import the entry point, ${target}/${files[0] ?? '(none)'}.js, and export the name there`
+      )
     }
   }
   return problems
@@ -146,7 +149,7 @@ export function checkEntryPointsExist(sources: readonly Source[], entryPoints: t
   const paths = new Set(sources.map(({ path }) => path))
   return [...new Set(sources.map(({ path }) => folderOf(path)))]
     .filter(folder => entryPoints[folder] === undefined && !paths.has(`${folder}/index.ts`))
-    .map(folder => `${folder} has no door: write ${folder}/index.ts with the names others may use`)
+    .map(folder => `${folder} has no entry point: create ${folder}/index.ts and export the folder's public names from it`)
 }
 
 /** Checks that actors import only types, such as protocols, from each other. */
@@ -157,7 +160,7 @@ export function checkActorImports(sources: readonly Source[]): string[] {
     for (const { from, typeOnly, line } of imports) {
       if (!from.startsWith('./') || typeOnly || spawned[path]?.some(name => from === `./${name}.js`)) continue
       problems.push(
-        `${path}:${line} imports ${from}: an actor imports of another only types (but for a child it starts: see spawned in layout.ts); move what both need to lib/`
+        `${path}:${line} imports ${from}: an actor may import only types from another actor, unless it spawns that actor (see spawned in layout.ts); move shared code to lib/`
       )
     }
   }
@@ -180,7 +183,9 @@ export function checkPackageImports(sources: readonly Source[], table: Layout = 
       if (from.startsWith('node:')) {
         if (row.node !== true) problems.push(`${path}:${line} imports ${from}: ${folder} is pure; put it behind a port in lib/io`)
       } else if (!allows(row.packages, packageOf(from))) {
-        problems.push(`${path}:${line} imports ${from}: ${folder} may not; name the package in its line of the layout if it was weighed`)
+        problems.push(
+          `${path}:${line} imports ${from}: ${folder} may not use this package; if it is needed, add it to the folder's row in the layout`
+        )
       }
     }
   }
@@ -200,7 +205,8 @@ export function noBannedWords(
     const excused = exceptions.find(({ file }) => file === path)?.words ?? []
     for (const { word, line } of wordsUsed(tokens)) {
       const advice = instead.get(word)
-      if (advice !== undefined && !excused.includes(word)) problems.push(`${path}:${line} names ${word}; use ${advice}`)
+      if (advice !== undefined && !excused.includes(word))
+        problems.push(`${path}:${line} uses ${word}, which pure code may not; use ${advice}`)
     }
   }
   return problems
@@ -232,12 +238,12 @@ export function checkNoCompilerOverrides(sources: readonly Source[], table: Layo
     const code = tokens.filter(({ kind }) => kind !== 'comment')
     for (const { kind, text, line } of tokens) {
       if (kind === 'comment' && /^\/\/\/\s*<reference|@ts-(ignore|nocheck|expect-error)/.test(text))
-        problems.push(`${path}:${line} has a directive for the compiler: pure code has none; fix the type instead`)
+        problems.push(`${path}:${line} has a compiler directive, which pure code may not use; fix the type instead`)
     }
     code.forEach(({ kind, text, line }, i) => {
       if (kind !== 'word' || text !== 'declare' || code[i + 1]?.kind !== 'word') return
       const symbol = code[i + 1]?.text === 'const' && code[i + 4]?.text === 'unique'
-      if (!symbol) problems.push(`${path}:${line} declares a global: what pure code may name of the host stands in ${globalsFile}`)
+      if (!symbol) problems.push(`${path}:${line} declares a global: declare the host globals that pure code may use in ${globalsFile}`)
     })
   }
   return problems
@@ -250,7 +256,7 @@ export function checkExceptionsAreUsed(sources: readonly Source[], exceptions: r
     const source = sources.find(({ path }) => path === file)
     if (source === undefined) continue
     const used = new Set([...wordsUsed(source.tokens)].map(({ word }) => word))
-    for (const word of words) if (!used.has(word)) problems.push(`${file} does not name ${word} any more: remove it from bannedExceptions`)
+    for (const word of words) if (!used.has(word)) problems.push(`${file} no longer uses ${word}: remove it from bannedExceptions`)
   }
   return problems
 }
@@ -258,9 +264,8 @@ export function checkExceptionsAreUsed(sources: readonly Source[], exceptions: r
 export function headerComment(sources: readonly Source[]): string[] {
   return sources
     .filter(({ path }) => ['actors', 'bin', 'build'].includes(folderOf(path)) || path.startsWith('lib/'))
-    .filter(({ path }) => !headerless.includes(path))
     .filter(({ tokens }) => tokens[0] !== undefined && tokens[0].kind !== 'comment')
-    .map(({ path }) => `${path} has no header: begin it with a comment that says what the noun is and what it guarantees`)
+    .map(({ path }) => `${path} has no header: begin it with a comment that describes what the file holds and what it guarantees`)
 }
 
 /** Reports empty strings in `t.match` patterns. They always pass, because `t.match` looks for a substring. */
@@ -275,7 +280,8 @@ export function checkNoEmptyStringPatterns(sources: readonly Source[]): string[]
         if (kind === 'string') {
           // Ignore the empty parts of template literals.
           const isWhole = ':,(['.includes(tokens[at - 1]?.text ?? ' ') && ',]})'.includes(tokens[at + 1]?.text ?? ' ')
-          if (text === '' && argument === 1 && isWhole) problems.push(`${path}:${line}: every text matches an empty one: say /^$/`)
+          if (text === '' && argument === 1 && isWhole)
+            problems.push(`${path}:${line}: an empty string pattern matches every string: use /^$/`)
           continue
         }
         if ('([{'.includes(text)) depth++
@@ -297,7 +303,7 @@ export function kebabNames(sources: readonly Source[], nouns = bannedNouns, exce
     }
     if (exceptions.some(exception => exception.name === name)) continue
     const noun = name.split('-').at(-1) as string
-    if (nouns.includes(noun)) problems.push(`${path}: ${noun} says nothing; name the file after what it exports`)
+    if (nouns.includes(noun)) problems.push(`${path}: ${noun} is too vague; name the file after what it exports`)
   }
   return problems
 }
@@ -309,11 +315,12 @@ export function ratchet(what: string, max: number, measured: ReadonlyMap<string,
   for (const [name, lines] of measured) {
     const allowed = limits.get(name)
     if (lines > (allowed ?? max))
-      problems.push(`${name} has ${lines} lines, over ${allowed ?? max}: split it; the list of long ${what}s only shrinks`)
+      problems.push(`${name} has ${lines} lines, over ${allowed ?? max}: split it; do not extend the list of long ${what}s`)
     else if (allowed !== undefined && lines <= max)
       problems.push(`${name} has ${lines} lines now: remove it from the list of long ${what}s`)
   }
-  for (const name of limits.keys()) if (!measured.has(name)) problems.push(`${name} is gone: remove it from the list of long ${what}s`)
+  for (const name of limits.keys())
+    if (!measured.has(name)) problems.push(`${name} no longer exists: remove it from the list of long ${what}s`)
   return problems
 }
 
@@ -361,7 +368,7 @@ export function noOfComments(sources: readonly Source[]): string[] {
   return sources.flatMap(({ path, tokens }) =>
     tokens
       .filter(({ kind, text }) => kind === 'comment' && /^\/[/*]+[\s*]*Of /.test(text))
-      .map(({ line }) => `${path}:${line} has a comment that begins with "Of": say what the thing is, or delete the comment`)
+      .map(({ line }) => `${path}:${line} has a comment that begins with "Of": name its subject, or delete the comment`)
   )
 }
 

@@ -222,6 +222,8 @@ function bodyAfter(code: readonly Token[], close: number, pairs: ReadonlyMap<num
     for (let operand = false; ; i++) {
       const token = code[i]
       if (token === undefined) return undefined
+      // A new statement means that the colon belonged to a conditional expression, as in `a ? f() : b`.
+      if (operand && token.kind === 'word' && token.line !== code[i - 1]?.line) return undefined
       if (token.text === '=>' && operand) break
       if (token.text === '{' && operand) return i
       if (token.text === '{' || token.text === '(' || token.text === '[') {
