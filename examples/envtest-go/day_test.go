@@ -28,7 +28,7 @@ func (h hourly) Reconcile(ctx context.Context, request reconcile.Request) (recon
 	return reconcile.Result{RequeueAfter: time.Hour}, h.Create(ctx, backup)
 }
 
-func TestADayOfBackups(t *testing.T) {
+func TestBackupsRunHourlyForADay(t *testing.T) {
 	check := func(err error) {
 		t.Helper()
 		if err != nil {

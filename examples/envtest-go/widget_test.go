@@ -47,7 +47,7 @@ func (r reconciler) Reconcile(ctx context.Context, request reconcile.Request) (r
 	return reconcile.Result{}, err
 }
 
-func TestWidget(t *testing.T) {
+func TestWidgetIsReconciledToConfigMap(t *testing.T) {
 	environment := &envtest.Environment{CRDDirectoryPaths: []string{"crds"}, ErrorIfCRDPathMissing: true}
 	config, err := environment.Start()
 	if err != nil {

@@ -14,7 +14,7 @@ before(async () => {
 })
 after(() => cluster.stop())
 
-test('the shop stays open when a machine dies', async () => {
+test('the shop serves requests after a node is killed', async () => {
   const { client, chaos } = cluster
   const [, , service] = await client.apply(manifests)
   const isOpen = shop => shop?.status?.readyReplicas === 2

@@ -1,4 +1,4 @@
-// Tests the operator under normal conditions and in a failure scenario, the "bad day". That scenario also finds each bug in bugs.ts.
+// Tests the operator under normal conditions and in a failure scenario. That scenario also finds each bug in bugs.ts.
 
 import assert from 'node:assert/strict'
 import type { Server } from 'node:https'
@@ -38,7 +38,7 @@ const preview = (name: string, tag = 'pr-1') => ({
 const deploy = (Kind: typeof Operator, name: string): Election =>
   new Election(cluster.kubeconfig, 'previews', name, () => new Kind(cluster.kubeconfig))
 
-test('what the API knows of previews', async () => {
+test('the API server validates, converts and annotates previews', async () => {
   const { client } = cluster
   await assert.rejects(client.create(preview('a', 'latest')), /tomorrow latest is another/)
   const old = { apiVersion: 'example.com/v1alpha1', kind: 'Preview', metadata: { name: 'a' }, spec: { image: 'shop:pr-1' } }
@@ -51,7 +51,7 @@ test('what the API knows of previews', async () => {
 })
 
 /** Creates previews, replaces the operator, kills the API server, and then changes one preview and deletes another. */
-async function badDay(Kind: typeof Operator, withinMs: number) {
+async function runFailureScenario(Kind: typeof Operator, withinMs: number) {
   const { client, chaos } = cluster
   await cluster.reset()
   await Promise.all(['a', 'b', 'c', 'd', 'e', 'f'].map(name => client.create(preview(name))))
@@ -70,23 +70,23 @@ async function badDay(Kind: typeof Operator, withinMs: number) {
   }
 }
 
-test('the operator keeps its promises on a bad day', async () => {
-  const verdict = await badDay(Operator, 60_000)
+test('the operator keeps its invariants through a leader change and an API server crash', async () => {
+  const verdict = await runFailureScenario(Operator, 60_000)
   assert.ok(verdict.ok, verdict.text)
 })
 
-const daysMax = 5 // The bugs depend on timing, so a single run may miss one.
+const runsMax = 5 // The bugs depend on timing, so a single run may miss one.
 
 for (const [Kind, promise] of [
   [StaleCache, 'a preview never runs twice'],
   [LostUpdate, 'who is in the directory stays there'],
   [NoOwner, 'what runs is what was asked for']
 ] as const) {
-  test(`a bad day finds ${Kind.name}`, async t => {
-    for (let day = 1; day <= daysMax; day++) {
-      const { violations, text } = await badDay(Kind, 5_000)
+  test(`the failure scenario detects the ${Kind.name} bug`, async t => {
+    for (let run = 1; run <= runsMax; run++) {
+      const { violations, text } = await runFailureScenario(Kind, 5_000)
       if (violations.some(({ guarantee }) => guarantee === promise)) return t.diagnostic(text)
     }
-    assert.fail(`${daysMax} bad days ended well`)
+    assert.fail(`the bug was not detected in ${runsMax} runs`)
   })
 }

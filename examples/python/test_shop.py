@@ -12,7 +12,7 @@ from kubernetes import client, config, utils, watch
 MANIFESTS = Path(__file__).parent.parent / "shop.yaml"
 
 
-def test_the_shop_opens():
+def test_shop_responds_on_its_node_port():
     config.load_kube_config()
     utils.create_from_yaml(client.ApiClient(), str(MANIFESTS))
 

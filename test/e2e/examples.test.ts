@@ -33,7 +33,7 @@ t.test('the Node example that tests manifests passes', async t =>
 
 t.test('the TypeScript operator example passes', async t => {
   cpSync(path.join(examples, 'operator/previews.yaml'), path.join(distDir, 'examples/operator/previews.yaml'))
-  const filterFlags = isLong ? [] : ['--test-name-pattern=what the API knows']
+  const filterFlags = isLong ? [] : ['--test-name-pattern=validates, converts and annotates']
   assertSucceeds(t, process.execPath, ['--test', ...filterFlags, path.join(distDir, 'examples/operator/operator.test.js')], distDir)
 })
 

@@ -28,9 +28,8 @@ t.test('typical workloads can be deployed with the real kubectl', { timeout: 900
     await cluster.end('SIGKILL')
     cluster.remove()
   })
-  for (const { name, run } of scenarios)
-    t.test(name, async t => {
-      const namespace = name.replaceAll(' ', '-')
+  for (const { name: namespace, title, run } of scenarios)
+    t.test(title, async t => {
       await cluster.kubectlOk('create', 'namespace', namespace)
       const kubectl = (...args) => cluster.kubectlOk('-n', namespace, ...args)
       const apply = (...items) => {

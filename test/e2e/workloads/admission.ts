@@ -75,7 +75,8 @@ const policy = (namespace: string) => [
 ]
 
 export const admission: WorkloadScenario = {
-  name: 'admission by others',
+  name: 'admission',
+  title: 'admission webhooks and policies mutate and reject objects',
   async run(t, { cluster, namespace, kubectl, apply }) {
     const directory = mkdtempSync(join(tmpdir(), 'kabuki-hook-'))
     t.teardown(() => rmSync(directory, { recursive: true, force: true }))

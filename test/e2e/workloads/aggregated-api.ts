@@ -33,7 +33,8 @@ function handleRequest(request: IncomingMessage, response: ServerResponse): void
 }
 
 export const aggregatedApi: WorkloadScenario = {
-  name: 'groups of others',
+  name: 'aggregated-api',
+  title: 'an aggregated API server receives requests with the identity of the caller',
   async run(t, { cluster, namespace, kubectl, apply }) {
     const directory = mkdtempSync(join(tmpdir(), 'kabuki-extension-'))
     const { server, caPem } = await ensurePki({ directory, hosts: [`gadgets.${namespace}.svc`], nowMs: Date.now() })

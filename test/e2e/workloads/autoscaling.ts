@@ -34,7 +34,8 @@ const autoscaler = {
 }
 
 export const autoscaling: WorkloadScenario = {
-  name: 'scaling',
+  name: 'autoscaling',
+  title: 'a HorizontalPodAutoscaler scales a Deployment up and down',
   async run(t, { cluster, namespace, kubectl, apply }) {
     const waitForMemoryUsage = (memory: string) =>
       until(`pods use ${memory}`, async () => {

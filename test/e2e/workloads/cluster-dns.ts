@@ -40,7 +40,8 @@ const lookupPod = (namespace: string) => ({
 })
 
 export const clusterDns: WorkloadScenario = {
-  name: 'cluster names',
+  name: 'cluster-dns',
+  title: 'cluster DNS resolves the names of Services',
   async run(t, { kubectl, apply, cluster, namespace }) {
     await apply(...web)
     await kubectl('wait', 'pod/web', '--for=condition=Ready')

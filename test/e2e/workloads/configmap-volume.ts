@@ -22,7 +22,8 @@ const pod = {
 }
 
 export const configMapVolume: WorkloadScenario = {
-  name: 'mounted settings',
+  name: 'configmap-volume',
+  title: 'a pod reads a ConfigMap from a volume',
   async run(t, { kubectl, apply }) {
     await apply(configMap, pod)
     await kubectl('wait', 'pod/reader', '--for=jsonpath={.status.phase}=Succeeded')

@@ -117,4 +117,4 @@ async function run(t: Test, { cluster, kubectl, apply, namespace }: ScenarioCont
   await kubectl('delete', 'pv', 'driven')
 }
 
-export const csiVolumes: WorkloadScenario = { name: 'driven volumes', run }
+export const csiVolumes: WorkloadScenario = { name: 'csi-volumes', title: 'CSI volumes are attached, staged, published and released', run }

@@ -124,4 +124,4 @@ async function run(t: Test, { cluster, kubectl, apply }: ScenarioContext): Promi
   t.pass('the pods that hold devices can be deleted')
 }
 
-export const devicePlugin: WorkloadScenario = { name: 'plugged devices', run }
+export const devicePlugin: WorkloadScenario = { name: 'device-plugin', title: 'pods receive the devices of a device plugin', run }

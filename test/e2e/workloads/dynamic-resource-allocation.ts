@@ -21,7 +21,8 @@ const podWithClaim = (name: string) => ({
 })
 
 export const dynamicResourceAllocation: WorkloadScenario = {
-  name: 'devices for pods',
+  name: 'dynamic-resource-allocation',
+  title: 'ResourceClaims allocate devices to pods and are deleted with them',
   async run(t, { kubectl, apply, cluster }) {
     const annotate = (text: string) => cluster.kubectlOk('annotate', 'node', 'worker-3', text)
     await apply(template, podWithClaim('first'))

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { until } from '../cluster.js'
 import type { WorkloadScenario } from './scenario.js'
 
+const namespace = 'encryption-and-audit'
 const key = { name: 'one', secret: btoa('0123456789abcdef0123456789abcdef') }
 const encryption = {
   apiVersion: 'apiserver.config.k8s.io/v1',
@@ -15,7 +16,7 @@ const policy = {
   apiVersion: 'audit.k8s.io/v1',
   kind: 'Policy',
   omitStages: ['RequestReceived'],
-  rules: [{ level: 'Metadata', namespaces: ['guarding'] }]
+  rules: [{ level: 'Metadata', namespaces: [namespace] }]
 }
 const auditLogPath = (dataDir: string): string => join(dataDir, 'audit.log')
 
@@ -34,7 +35,8 @@ export function encryptionAndAuditArgs(dataDir: string): string[] {
 }
 
 export const encryptionAndAudit: WorkloadScenario = {
-  name: 'guarding',
+  name: namespace,
+  title: 'a Secret is encrypted at rest, and its creation is audited',
   async run(t, { cluster, kubectl }) {
     const secretValue = 'hush-hush-hush'
     await kubectl('create', 'secret', 'generic', 'quiet', `--from-literal=word=${secretValue}`)
@@ -43,7 +45,7 @@ export const encryptionAndAudit: WorkloadScenario = {
     const files = readdirSync(disks, { recursive: true, withFileTypes: true }).filter(file => file.isFile())
     const texts = files.map(({ parentPath, name }) => readIfExists(join(parentPath, name)))
     t.ok(
-      texts.some(text => text.includes('/registry/secrets/guarding/quiet')),
+      texts.some(text => text.includes(`/registry/secrets/${namespace}/quiet`)),
       'the store has written the Secret to disk'
     )
     t.notOk(

@@ -26,7 +26,8 @@ interface Summary {
 }
 
 export const ephemeralStorage: WorkloadScenario = {
-  name: 'full disks',
+  name: 'ephemeral-storage',
+  title: 'the files that a container writes count against its ephemeral storage limit',
   async run(t, { kubectl, apply }) {
     await apply(pod)
     await kubectl('wait', 'pod/hoarder', '--for=condition=Ready', '--timeout=120s')

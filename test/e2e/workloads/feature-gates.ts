@@ -50,7 +50,8 @@ const pod = {
 }
 
 export const gatedFeatures: WorkloadScenario = {
-  name: 'gated features',
+  name: 'feature-gates',
+  title: 'feature gates enable image volumes and container restart rules',
   async run(t, { kubectl, apply }) {
     await apply(pod)
     await kubectl('wait', 'pod/reader', '--for=jsonpath={.status.phase}=Succeeded')

@@ -37,7 +37,8 @@ const serviceForHostPort = (port: number): readonly object[] => [
 ]
 
 export const hostIsolation: WorkloadScenario = {
-  name: 'host ports',
+  name: 'host-isolation',
+  title: 'a pod reaches a server on the host only through Endpoints that an administrator creates',
   async run(t, { kubectl, apply }) {
     const requestedPaths: string[] = []
     const hostServer = createServer(({ url = '' }, response) => response.end(`${requestedPaths.push(url)} from the host`))

@@ -44,7 +44,8 @@ const ingress = {
 const isRoot = process.getuid?.() === 0
 
 export const ingressAndLoadBalancers: WorkloadScenario = {
-  name: 'entrances',
+  name: 'ingress-and-load-balancers',
+  title: 'Ingresses and load balancers route external requests to pods',
   async run(t, { kubectl, apply, cluster }) {
     const [key, certificate] = ['key.pem', 'cert.pem'].map(name => join(cluster.dataDir, name)) as [string, string]
     const name = ['-subj', '/CN=safe.test', '-addext', 'subjectAltName=DNS:safe.test']

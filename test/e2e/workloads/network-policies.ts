@@ -34,7 +34,8 @@ const onlyFriends = {
 }
 
 export const networkPolicies: WorkloadScenario = {
-  name: 'network policies',
+  name: 'network-policies',
+  title: 'NetworkPolicies restrict the traffic between pods',
   async run(t, { kubectl, apply }) {
     const waitForReadiness = (name: string, isReady: boolean) => kubectl('wait', `pod/${name}`, `--for=condition=Ready=${isReady}`)
     await apply(...shop)

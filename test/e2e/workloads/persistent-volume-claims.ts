@@ -39,7 +39,8 @@ const blockDevicePod = {
 }
 
 export const persistentVolumeClaims: WorkloadScenario = {
-  name: 'kept claims',
+  name: 'persistent-volume-claims',
+  title: 'a PersistentVolumeClaim keeps its data from one pod to the next',
   async run(t, { kubectl, apply }) {
     const waitForSuccess = (name: string) => kubectl('wait', `pod/${name}`, '--for=jsonpath={.status.phase}=Succeeded')
     await apply(claim, pod('writer', 'echo first >> /diary/page'), blockClaim, blockDevicePod)

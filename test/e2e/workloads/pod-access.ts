@@ -88,7 +88,8 @@ function execWithClientNode(
 }
 
 export const podAccess: WorkloadScenario = {
-  name: 'way in',
+  name: 'pod-access',
+  title: 'exec, cp, port-forward, attach, debug and top work on a pod',
   async run(t, context) {
     const { kubectl, apply } = context
     await apply(pod('box', 'busybox', ['sleep', 'infinity']), pod('web', 'nginx'))

@@ -21,7 +21,8 @@ const pod = {
 }
 
 export const podResize: WorkloadScenario = {
-  name: 'resized pods',
+  name: 'pod-resize',
+  title: 'a running pod is resized in place',
   async run(t, { kubectl, apply }) {
     await apply(pod)
     await kubectl('wait', 'pod/growing', '--for=condition=Ready')

@@ -63,7 +63,8 @@ interface Target {
 }
 
 export const prometheusScraping: WorkloadScenario = {
-  name: 'scraping',
+  name: 'prometheus',
+  title: 'Prometheus scrapes the kubelets and the API server',
   async run(t, { cluster, namespace, kubectl, apply }) {
     if (spawnSync(program, ['--version']).status !== 0)
       return t.pass('Prometheus scrapes the cluster', { skip: 'there is no `prometheus` here: see KABUKI_PROMETHEUS' })

@@ -14,6 +14,7 @@ export interface ScenarioContext {
 }
 
 export interface WorkloadScenario {
-  readonly name: string // The test title. It must be a few lowercase words, because the namespace is named after it.
+  readonly name: string // The name of the scenario's file, which is also used as its namespace.
+  readonly title: string // The test title, which states the expected behaviour.
   readonly run: (t: Test, context: ScenarioContext) => Promise<void>
 }

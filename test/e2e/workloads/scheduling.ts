@@ -46,7 +46,8 @@ const podWithSeats = (name: string, priority: string, seats: number, extraSpec: 
 })
 
 export const scheduling: WorkloadScenario = {
-  name: 'places for pods',
+  name: 'scheduling',
+  title: 'the scheduler applies profiles, plugins, scheduling gates and preemption',
   async run(t, { kubectl, apply, cluster, namespace }) {
     const nodeOf = (name: string) => kubectl('get', 'pod', name, '-o', 'jsonpath={.spec.nodeName}')
     const waitForEventSource = (reason: string, name: string) =>

@@ -14,7 +14,8 @@ const service = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'far' }, 
 const token = { 'token-id': 'e2e123', 'token-secret': '0123456789abcdef', 'usage-bootstrap-signing': 'true' }
 
 export const serviceCidrs: WorkloadScenario = {
-  name: 'more addresses',
+  name: 'service-cidrs',
+  title: 'a Service can use an address from an added ServiceCIDR',
   async run(t, { cluster, kubectl, apply }) {
     await apply(serviceCidr)
     await kubectl('wait', 'servicecidr/more', '--for=condition=Ready')

@@ -78,7 +78,8 @@ const certificateObjects = (namespace: string) => [
 ]
 
 export const issuedCertificates: WorkloadScenario = {
-  name: 'issued certificates',
+  name: 'webhook-certificates',
+  title: 'cert-manager issues a webhook certificate that the API server trusts',
   async run(t, { cluster, namespace, kubectl, apply }) {
     await apply(kind('Issuer', 'issuers'), kind('ClusterIssuer', 'clusterissuers', 'Cluster'), kind('Certificate', 'certificates'))
     await apply(kind('CertificateRequest', 'certificaterequests'))

@@ -77,7 +77,8 @@ const budgetObjects = [
 ]
 
 export const workloadControllers: WorkloadScenario = {
-  name: 'upkeep',
+  name: 'workload-controllers',
+  title: 'StatefulSets, DaemonSets, Jobs, CronJobs and PodDisruptionBudgets are reconciled',
   async run(t, { kubectl, apply, cluster, namespace }) {
     await apply(statefulSet, daemonSet, indexedJob, cronJob, ...budgetObjects)
     const wait = (resource: string, path: string) => kubectl('wait', resource, `--for=jsonpath=${path}`)

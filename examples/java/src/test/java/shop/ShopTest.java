@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the manifests with the fabric8 client, which reads KUBECONFIG. Run it with {@code npx kabuki up -- mvn test}. */
 class ShopTest {
   @Test
-  void theShopOpens() throws Exception {
+  void shopRespondsOnItsNodePort() throws Exception {
     try (var client = new KubernetesClientBuilder().build(); var manifests = Files.newInputStream(Path.of("../shop.yaml"))) {
       client.load(manifests).inNamespace("default").serverSideApply();
       client.apps().deployments().inNamespace("default").withName("shop")
