@@ -57,7 +57,7 @@ jobs:
           node-version: 22
           cache: npm
       - run: npm ci --ignore-scripts
-      - run: npm test -- shelves/
+      - run: npm test -- suites/
 
   same:
     needs: test

@@ -11,7 +11,7 @@ export interface LeaderObservation {
   readonly atUs: number
 }
 
-/** The state of a member that has caught up. The hash covers every version of every key, as serialised by mvcc's `hashOf`. */
+/** The state of a member that has caught up. The hash covers every version of every key, as serialised by mvcc's `hashStore`. */
 export interface MemberState {
   readonly member: string
   readonly hash: number

@@ -7,7 +7,7 @@
 // HTML comments add annotations:
 // - `<!-- long -->` before a block runs it only in `npm run test:long`.
 // - `<!-- fails -->` before a block allows its commands to fail.
-// - `<!-- 15 s: leaseDurationMs in lib/…/elector.ts -->` says that a number in the prose comes from a constant.
+// - `<!-- 15 s: leaseDurationMs in lib/…/leader-elector.ts -->` says that a number in the prose comes from a constant.
 // - `<!-- 5 ms: 10.593 s - 10.588 s -->` says that it is the difference between two timestamps in the output.
 // - `<!-- not measured: 404, a minute -->` lists all other numbers, and all durations that are written in words.
 // - `<!-- never: Deployment web is created -->` names a line that the preceding `sh` block must not print.

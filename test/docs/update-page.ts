@@ -4,7 +4,7 @@
 import { hashToken, variableToken } from './match-output.js'
 import { evaluateSource, parsePage } from './parse-page.js'
 
-/** Returns the updated page. `updates` holds each output block's position, and the lines that `sight` matched for it. */
+/** Returns the updated page. `updates` holds each output block's position, and the lines that `matchOutput` matched for it. */
 export function updatePage(text, updates) {
   const { sources, others } = parsePage(text)
   const constants = new Set([...others, ...sources.flatMap(({ name, time }) => (name === undefined ? [] : [time]))])

@@ -1,6 +1,6 @@
 // A small informer for stand-in controllers. It caches all objects of some kinds, using the pod's service account.
 //
-// `settle` runs again after every change, and never concurrently. It is level-triggered, so it reads the current state
+// `reconcile` runs again after every change, and never concurrently. It is level-triggered, so it reads the current state
 // and receives no events.
 
 import { type Flow, sleep } from '../../runtime/actor/index.js'

@@ -61,7 +61,7 @@ export interface ProgramContext {
   listenGrpcHealth(port: number): void
   /** Responds to every datagram or connection on a port with the given bytes. */
   listenWithFixedReply(transport: 'TCP' | 'UDP', port: number, bytes: Uint8Array): void
-  /** Passes the data that arrives on a port to `ProgramHandlers.heard`. */
+  /** Passes the data that arrives on a port to `ProgramHandlers.onData`. */
   listenSocket(transport: 'TCP' | 'UDP', port: number): void
   /** Reads a path in the container, including its mounted volumes. Returns null if it does not exist. */
   readEntry(path: string): Flow<ShellFileEntry | null>
@@ -133,7 +133,7 @@ export interface Program {
 }
 
 export interface Image {
-  readonly repositories: readonly string[] // Canonical names as `originOf` returns them, such as `docker.io/library/nginx`.
+  readonly repositories: readonly string[] // Canonical names as `canonicalRepository` returns them, such as `docker.io/library/nginx`.
   readonly entrypoint: readonly string[]
   readonly cmd: readonly string[]
   readonly stopSignal: string // This is SIGTERM unless the real image specifies another signal.

@@ -1,4 +1,5 @@
-// Implements the plans `lose-late`, `read` and `causeConflict`. Each ends its fault in the action that began it, so a fault never outlasts its step.
+// Implements the plans `lose-late`, `read` and `conflict`. Each ends its fault in the action that began it,
+// so a fault never outlasts its step.
 
 import type { OpenRequest } from '../../kubernetes/apiserver/index.js'
 import { ApiError, type Client, fetchOpenRequests } from '../../testing/index.js'

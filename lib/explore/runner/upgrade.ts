@@ -1,4 +1,4 @@
-// Implements `runUpgrade` plans. The old version runs the steps up to the plan's, and then the new one takes over.
+// Implements `upgrade` plans. The old version runs the steps up to the plan's, and then the new one takes over.
 //
 // The old version has no reference, so each of its steps ends when it is idle. If it cannot run the steps, the plan has no verdict.
 

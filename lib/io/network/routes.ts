@@ -15,7 +15,7 @@ import { dropsAllTraffic, type RouteConditions } from './link-faults.js'
 export const trafficName = 'pod traffic'
 /** An `AddressAssignment` that is published under this name goes only to the main thread. */
 export const assignmentName = 'address assignment'
-/** A `Bypass` that is published under this name goes only to the main thread. */
+/** A `FaultBypass` that is published under this name goes only to the main thread. */
 export const bypassName = 'link bypass'
 const serversName = 'servers'
 

@@ -1,7 +1,7 @@
 // Determines which controllers are needed, using as few metadata watches as possible, so that unused controllers cost
 // nothing.
 //
-// The `needed` callback is called once per controller, after an object that matches one of its triggers exists. A kind
+// The `onNeeded` callback is called once per controller, after an object that matches one of its triggers exists. A kind
 // is watched only while it can still trigger a controller that has not started.
 
 import type { Delay, Flow, FlowHandle } from '../../runtime/actor/index.js'

@@ -40,7 +40,7 @@ export type StreamName<P> = { [K in keyof P & string]: Reply<P, K> extends Strea
  * - `overloaded`, `unreachable`: rejected before it was handled; definite. `unsendable`: its body is not plain data; definite.
  * - `down`: the callee died; definite if it had not begun to handle the request.
  * - `internal`: a guarded handler threw; indefinite.
- * - anything else: the callee's own `refuse`; definite.
+ * - anything else: the callee's own `reject`; definite.
  */
 export interface Failure {
   readonly code: string
@@ -56,7 +56,7 @@ export type Outcome<T> = { readonly ok: true; readonly value: T } | { readonly o
  */
 const rejectionBrand = Symbol.for('kabuki refusal')
 
-/** What a handler returns to fail a request. Create it with `refuse` (nothing happened) or `doubt` (something may have). */
+/** What a handler returns to fail a request. Create it with `reject` (nothing happened) or `failIndefinitely` (something may have). */
 export class Rejection {
   static {
     Object.defineProperty(Rejection.prototype, rejectionBrand, { value: true })

@@ -44,7 +44,7 @@ export interface DispatcherHost extends Clocks {
   send(envelope: Envelope): boolean
   /**
    * Appends to an actor's journal and syncs it. A segment number above the latest one starts a new segment. Returns
-   * true if the bytes are already durable, or false if the host will call `Dispatcher.saved` later. Throws if the save
+   * true if the bytes are already durable, or false if the host will call `Dispatcher.completeSave` later. Throws if the save
    * fails.
    */
   save(address: string, incarnation: number, bytes: Uint8Array, segment: number): boolean

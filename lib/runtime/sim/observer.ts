@@ -19,7 +19,7 @@ export interface WorldObserver {
   record(record: TraceRecord): void
   /** Called in addition to `record` with the full envelope of a delivered message. The envelope must not be modified. */
   message?(record: MessageRecord, envelope: Envelope): void
-  /** If set, the observer receives an actor's `reportDetails` after each turn that changes them. */
+  /** If set, the observer receives an actor's `details` after each turn that changes them. */
   readonly wantsDetails?: boolean
   /**
    * Called when a message is sent to another thread. Calling `drop` loses the message, which does change the run.

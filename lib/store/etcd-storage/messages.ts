@@ -58,5 +58,5 @@ export const etcdMethods = {
   status: '/etcdserverpb.Maintenance/Status'
 } as const
 
-/** Whether the field holds a key. `Codec` decodes such fields as binary strings. */
+/** Whether the field holds a key. `ProtobufCodec` decodes such fields as binary strings. */
 export const isKeyField = (field: string): boolean => field === 'key' || field === 'rangeEnd'

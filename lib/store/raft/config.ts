@@ -4,7 +4,7 @@
 // follower starts an election 400 to 600 ms after it last heard from its leader, and a failed election is retried after
 // 100 to 300 ms.
 //
-// The application may sleep through `quietTicks` ticks and call `tick` for each when it wakes up. Otherwise it must
+// The application may sleep through `idleTicks` ticks and call `tick` for each when it wakes up. Otherwise it must
 // call `tick` once per timer event and never make up for missed ticks. If it did, a stalled thread would depose a
 // leader whose heartbeats are waiting in that thread's mailbox.
 

@@ -26,7 +26,7 @@ export function tickElection(core: RaftCore): void {
   else if (core.role === 'follower' && core.leader !== null && !core.isVoter) core.becomeFollower(core.term, null)
 }
 
-/** Computes `quietTicks` for a non-leader. A member that has timed out but cannot campaign yet tries again on every tick. */
+/** Computes `idleTicks` for a non-leader. A member that has timed out but cannot campaign yet tries again on every tick. */
 export function idleElectionTicks({ timeoutTicks, electionElapsed, earlyElectionTicks, forwardedReads, ticks }: RaftCore): number {
   const ticksToEarlyElection = earlyElectionTicks >= 0 ? earlyElectionTicks : Number.POSITIVE_INFINITY
   return Math.max(0, Math.min(timeoutTicks - electionElapsed - 1, ticksToEarlyElection, forwardedReads.deadline - ticks - 1))

@@ -39,7 +39,7 @@ export function tickLeader(core: RaftCore): void {
   broadcastHeartbeat(core, core.reads.round)
 }
 
-/** Computes `quietTicks` for a leader. */
+/** Computes `idleTicks` for a leader. */
 export function idleLeaderTicks(core: RaftCore): number {
   const { settings, peers, membership, transfer } = core
   if (membership.outgoing !== undefined) return 0 // The leader checks on every tick whether it can leave the joint membership.

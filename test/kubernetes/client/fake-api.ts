@@ -18,7 +18,7 @@ export interface FakeStoreEvent {
   readonly revision: number
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
   readonly collection: string // The group and resource, such as `apps/deployments`.
-  /** Whether the event is sent to watches that only follow owner references, finalizers and deletion (see `Heads`). */
+  /** Whether the event is sent to watches that only follow owner references, finalizers and deletion (see `MetadataOnlyMode`). */
   readonly affectsOwnership: boolean
   readonly text: string
   readonly object: ApiObject

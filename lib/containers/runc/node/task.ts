@@ -10,7 +10,7 @@ import type { RuncProcess } from './runc-process.js'
 const bufferedItems = 2
 
 export class ContainerTask {
-  /** A stream of `Output` objects. */
+  /** A stream of `ProcessOutput` objects. */
   // The stream's reader handles the error.
   readonly output = new PassThrough({ objectMode: true, highWaterMark: bufferedItems }).on('error', () => undefined)
   /** Resolves when the terminal size is first set. */

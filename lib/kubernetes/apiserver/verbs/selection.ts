@@ -25,7 +25,7 @@ export interface Selection {
   readonly fields: FieldSelector | undefined
   /**
    * If true, this selects only objects with an owner, a finalizer or a deletion timestamp, and only changes to those
-   * fields (`Heads` in client/api-protocol.ts).
+   * fields (`MetadataOnlyMode` in client/api-protocol.ts).
    */
   readonly tied: boolean
   /** Selections with the same key match the same objects. */

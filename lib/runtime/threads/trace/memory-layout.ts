@@ -13,7 +13,7 @@ import { TextRing, textRingHeaderWords } from './text-ring.js'
  * one in half a minute.
  */
 export const slotsMax = 1 << 14
-/** A slot holds the time, the two actors, the event type and one extra word. See `Scribe` for details. */
+/** A slot holds the time, the two actors, the event type and one extra word. See `TraceWriter` for details. */
 export const slotWords = 4
 const nameTableBytes = 32 << 10 // The size of each of the two name tables.
 const notesBytes = 32 << 10

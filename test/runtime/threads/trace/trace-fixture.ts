@@ -40,7 +40,7 @@ export class TraceFixture {
   readonly archive = new TraceArchive(() => Math.floor((this.#clock.now() - this.originMs) * 1000) + this.readerAheadUs)
   #ordinalLast = 0
 
-  /** Pass `clock` if real threads write the trace. Otherwise a fake clock is used, which `advance` advances. */
+  /** Pass `clock` if real threads write the trace. Otherwise a fake clock is used, which `advance` moves forward. */
   constructor(clock?: TraceClock) {
     this.#clock = clock ?? this.#fakeClock
     this.originMs = this.#clock.now()
