@@ -12,10 +12,10 @@ import { searchSeeds } from './seed-search.js'
 import { type MutationWorkloadName, mutationWorkloads } from './workloads.js'
 
 const [seedCount = '40', filter = '', workloadOverride] = process.argv.slice(2)
-const directory = mkdtempSync(fileURLToPath(new URL('../../zoo-', import.meta.url)))
+const directory = mkdtempSync(fileURLToPath(new URL('../../mutation-', import.meta.url)))
 
 async function printDetectionRate(mutation: Mutation): Promise<void> {
-  const workload = mutationWorkloads[(workloadOverride ?? mutation.habitat) as MutationWorkloadName]
+  const workload = mutationWorkloads[(workloadOverride ?? mutation.workload) as MutationWorkloadName]
   const module = await bundleRunner(workload.runner, `${directory}/${mutations.indexOf(mutation)}.mjs`, mutation)
   const seeds = Array.from({ length: Number(seedCount) }, (_, seed) => seed)
   const before = process.cpuUsage()
@@ -25,14 +25,14 @@ async function printDetectionRate(mutation: Mutation): Promise<void> {
   for (const { guarantees } of failures)
     for (const guarantee of guarantees) countsByGuarantee.set(guarantee, (countsByGuarantee.get(guarantee) ?? 0) + 1)
   console.log(
-    `${mutation.name} (${workloadOverride ?? mutation.habitat}): ${failures.length} of ${runs}, first ${failures[0]?.seed}, ${((user + system) / 1e6 / runs).toFixed(2)} s each`
+    `${mutation.name} (${workloadOverride ?? mutation.workload}): ${failures.length} of ${runs}, first ${failures[0]?.seed}, ${((user + system) / 1e6 / runs).toFixed(2)} s each`
   )
   for (const [guarantee, times] of [...countsByGuarantee].sort(([, a], [, b]) => b - a)) console.log(`  ${times} ${guarantee}`)
   for (const { seed, error } of crashes.slice(0, 2)) console.log(`  seed ${seed} crashed: ${error}`)
 }
 
 try {
-  for (const mutation of mutations) if (mutation.name.includes(filter) || mutation.habitat === filter) await printDetectionRate(mutation)
+  for (const mutation of mutations) if (mutation.name.includes(filter) || mutation.workload === filter) await printDetectionRate(mutation)
 } finally {
   rmSync(directory, { recursive: true })
 }

@@ -15,7 +15,7 @@ export interface Mutation {
   readonly file: string
   /** The text replacements. Each applies to the mutation's `file` unless it names another. */
   readonly replace: readonly (readonly [from: string, to: string, file?: string])[]
-  readonly habitat: MutationWorkloadName
+  readonly workload: MutationWorkloadName
   /** The detection rate that `detection-rates.ts` measured: the mutation was caught in `seeds` out of `of` seeds. */
   readonly caught: { readonly seeds: number; readonly of: number }
   /** The mutation must be caught within this many seeds, starting at 0. This is at least five times the average number needed. */

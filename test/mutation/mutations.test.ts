@@ -15,11 +15,11 @@ import { type SeedSearchResult, searchSeeds } from './seed-search.js'
 import { type MutationWorkload, mutationWorkloads, type runners } from './workloads.js'
 
 const concurrency = 2
-const controlSeeds = { raft: 100, talk: 20, store: 4, lease: 10, auth: 6, cluster: 1 }
+const controlSeeds = { raft: 100, 'request-reply': 20, store: 4, lease: 10, auth: 6, cluster: 1 }
 /** A mutation's seed limit must be at least this multiple of the average number of seeds needed to detect it. */
 const seedsSafetyFactor = 5
 /** The number of mutations that `npm test` tries per runner. A Raft run is cheap, but a cluster run takes about a second. */
-const sampleSizeByRunner = { raft: 6, talk: 1, store: 3, lease: 1, auth: 1, cluster: 1 }
+const sampleSizeByRunner = { raft: 6, 'request-reply': 1, store: 3, lease: 1, auth: 1, cluster: 1 }
 
 /**
  * Selects the mutations that are detected fastest, such that each covers a new guarantee. Except for the cheap Raft
@@ -32,12 +32,12 @@ function selectQuickSample(): Mutation[] {
   const coveredWorkloads = new Set<string>()
   return [...mutations]
     .sort((a, b) => expectedRunsOf(a) - expectedRunsOf(b))
-    .filter(({ caughtBy, habitat }) => {
-      const { runner } = mutationWorkloads[habitat]
+    .filter(({ caughtBy, workload }) => {
+      const { runner } = mutationWorkloads[workload]
       if (remaining[runner] === 0 || caughtBy.every(guarantee => coveredGuarantees.has(guarantee))) return false
-      if (runner !== 'raft' && coveredWorkloads.has(habitat)) return false
+      if (runner !== 'raft' && coveredWorkloads.has(workload)) return false
       remaining[runner]--
-      coveredWorkloads.add(habitat)
+      coveredWorkloads.add(workload)
       for (const guarantee of caughtBy) coveredGuarantees.add(guarantee)
       return true
     })
@@ -79,21 +79,21 @@ t.test('the checkers detect every selected mutation and pass the unmodified code
   const pool = new SeedPool({ threads: isLong ? concurrency : 1 })
   t.teardown(() => pool.close())
   const runnerOf = (runner: keyof typeof runners): string => new URL(`./${runner}-seed.js`, import.meta.url).href
-  const usedWorkloads = new Set(isLong ? selectedMutations.map(({ habitat }) => habitat) : [])
+  const usedWorkloads = new Set(isLong ? selectedMutations.map(({ workload }) => workload) : [])
   const controls = [...usedWorkloads].map(name => async (): Promise<void> => {
-    const habitat: MutationWorkload = mutationWorkloads[name]
-    const seeds = Array.from({ length: controlSeeds[habitat.runner] }, (_, seed) => seed)
-    assertNoViolations(t, name, await searchSeeds(runnerOf(habitat.runner), habitat, seeds, false, pool))
+    const workload: MutationWorkload = mutationWorkloads[name]
+    const seeds = Array.from({ length: controlSeeds[workload.runner] }, (_, seed) => seed)
+    assertNoViolations(t, name, await searchSeeds(runnerOf(workload.runner), workload, seeds, false, pool))
   })
   const searches = selectedMutations.map((mutation, at) => async (): Promise<void> => {
-    const habitat: MutationWorkload = mutationWorkloads[mutation.habitat]
-    const module = await bundleRunner(habitat.runner, `${directory}/${at}.mjs`, mutation)
+    const workload: MutationWorkload = mutationWorkloads[mutation.workload]
+    const module = await bundleRunner(workload.runner, `${directory}/${at}.mjs`, mutation)
     const seeds = Array.from({ length: mutation.seedsMax }, (_, seed) => seed)
-    const found = await searchSeeds(module, habitat, seeds, true)
+    const found = await searchSeeds(module, workload, seeds, true)
     assertDetected(t, mutation, found)
     if (isLong) return // In a long run, `controls` already tests the unmodified code.
     const detectingSeeds = found.failures.map(({ seed }) => seed)
-    assertNoViolations(t, mutation.habitat, await searchSeeds(runnerOf(habitat.runner), habitat, detectingSeeds, false, pool))
+    assertNoViolations(t, mutation.workload, await searchSeeds(runnerOf(workload.runner), workload, detectingSeeds, false, pool))
   })
   const before = process.cpuUsage()
   await runConcurrently([...controls, ...searches])
@@ -103,11 +103,11 @@ t.test('the checkers detect every selected mutation and pass the unmodified code
   )
 })
 
-type Test = Pick<typeof t, 'ok' | 'same' | 'comment'>
+type Test = Pick<typeof t, 'ok' | 'strictSame' | 'comment'>
 
-function assertNoViolations(t: Test, habitat: string, { failures, runs, crashes }: SeedSearchResult): void {
-  t.strictSame(crashes, [], `${habitat}: no run of the unmodified code throws`)
-  t.strictSame(failures, [], `${habitat}: ${runs} runs of the unmodified code violate no guarantee`)
+function assertNoViolations(t: Test, workload: string, { failures, runs, crashes }: SeedSearchResult): void {
+  t.strictSame(crashes, [], `${workload}: no run of the unmodified code throws`)
+  t.strictSame(failures, [], `${workload}: ${runs} runs of the unmodified code violate no guarantee`)
 }
 
 function assertDetected(t: Test, { name, seedsMax, caughtBy }: Mutation, { failures, runs, crashes }: SeedSearchResult): void {

@@ -6,7 +6,7 @@
 
 import type { ClusterRunConfig, StoreMix, StoreRunConfig } from '../../lib/workloads/index.js'
 import type { RaftFuzzOptions } from '../store/raft/fuzzer.js'
-import type { RequestReplyPlan } from './talk-seed.js'
+import type { RequestReplyPlan } from './request-reply-seed.js'
 
 /** The part of a runner's result that the mutation tests read. */
 export interface RunnerResult {
@@ -16,7 +16,7 @@ export interface RunnerResult {
 /** The runner modules. Each exports `runSeed`, which takes a seed and overrides and returns a `RunnerResult`. */
 export const runners = {
   raft: 'test/mutation/raft-seed.ts',
-  talk: 'test/mutation/talk-seed.ts',
+  'request-reply': 'test/mutation/request-reply-seed.ts',
   store: 'test/mutation/store-seed.ts',
   lease: 'test/mutation/lease-seed.ts',
   auth: 'test/mutation/auth-seed.ts',
@@ -31,7 +31,7 @@ interface WorkloadFor<R extends keyof typeof runners, Overrides> {
 }
 export type MutationWorkload =
   | WorkloadFor<'raft', RaftFuzzOptions>
-  | WorkloadFor<'talk', RequestReplyPlan>
+  | WorkloadFor<'request-reply', RequestReplyPlan>
   | WorkloadFor<'store', StoreRunConfig>
   | WorkloadFor<'lease', StoreRunConfig>
   | WorkloadFor<'auth', StoreRunConfig>
@@ -117,8 +117,8 @@ const threeMembers = {
 }
 
 export const mutationWorkloads = {
-  talk: {
-    runner: 'talk',
+  requestReply: {
+    runner: 'request-reply',
     overrides: {
       forMs: 5000,
       troubles: ['crashActor', 'crashThread', 'crashMachine', 'slow', 'lose', 'pauseThread'],
@@ -127,13 +127,13 @@ export const mutationWorkloads = {
     },
     description: 'actors that send requests, reply late, crash and restart'
   },
-  storm: { runner: 'raft', overrides: {}, description: 'Raft nodes under random faults, checked after every event' },
-  elections: {
+  raftFaults: { runner: 'raft', overrides: {}, description: 'Raft nodes under random faults, checked after every event' },
+  raftElections: {
     runner: 'raft',
     overrides: { size: 3, crashes: 0, restarts: 0.5, cuts: 0, hints: 0.3, loss: 0, disorder: 1, tears: 0.3, limits: shortTimeouts },
     description: 'Raft nodes that hold constant elections, crash while saving and restart immediately'
   },
-  coups: {
+  raftLeaderFailures: {
     runner: 'raft',
     overrides: {
       size: 3,
@@ -148,17 +148,17 @@ export const mutationWorkloads = {
     },
     description: 'Raft nodes that send one entry at a time and whose leaders soon crash or are isolated, as in figure 8 of the Raft paper'
   },
-  migrations: {
+  raftMembership: {
     runner: 'raft',
     overrides: { size: 3, spares: 8, changes: 0.1, losses: 0.01, transfers: 0.01, coups: 0.002 },
     description: 'Raft nodes with membership changes, lost disks and leadership transfers'
   },
-  replacements: {
+  raftJointConsensus: {
     runner: 'raft',
     overrides: { size: 3, spares: 8, changes: 0.2, joints: 0.8, transfers: 0.01, coups: 0.005, leaves: true },
     description: 'Raft nodes that replace several members at once while leaders crash or are isolated'
   },
-  replacers: {
+  memberReplacements: {
     runner: 'store',
     overrides: { movesEveryMs: 100, replaceShare: 0.8, safetyMs: 8000 },
     description: 'stores that repeatedly replace several members at once'
@@ -180,13 +180,13 @@ export const mutationWorkloads = {
     },
     description: 'stores with lease reads, whose leaders are paused, or isolated from their peers but not from readers'
   },
-  movers: {
+  membershipChanges: {
     runner: 'store',
     overrides: { movesEveryMs: 100, safetyMs: 8000 },
     description: 'stores whose members are added, promoted and removed, ten times a second'
   },
   store: { runner: 'store', overrides: { safetyMs: 8000 }, description: 'the default store workloads, for 8 s' },
-  leaders: {
+  leaderFailures: {
     runner: 'store',
     overrides: {
       safetyMs: 8000,
@@ -201,7 +201,7 @@ export const mutationWorkloads = {
     },
     description: 'stores whose leaders are repeatedly isolated, lose power or have slow clocks'
   },
-  disks: {
+  snapshotPowerLoss: {
     runner: 'store',
     overrides: {
       safetyMs: 8000,
@@ -241,7 +241,7 @@ export const mutationWorkloads = {
     },
     description: 'three store members whose disks fill up, often all at once, and one of which is never healed'
   },
-  outages: {
+  largeWritePowerLoss: {
     runner: 'store',
     overrides: {
       safetyMs: 8000,
@@ -255,7 +255,7 @@ export const mutationWorkloads = {
     },
     description: 'stores that lose power on slow disks, often in the middle of a large save'
   },
-  deposed: {
+  isolatedLeaders: {
     runner: 'store',
     overrides: {
       members: ['control-0/store', 'control-1/store', 'control-2/store'],
@@ -271,7 +271,7 @@ export const mutationWorkloads = {
     },
     description: 'stores whose leaders have slow clocks and are isolated from their peers but not from readers'
   },
-  schisms: {
+  partitions: {
     runner: 'store',
     overrides: {
       members: [0, 1, 2, 3, 4].map(at => `control-${at}/store`),
@@ -313,7 +313,7 @@ export const mutationWorkloads = {
     },
     description: 'stores that crash often, take a snapshot every few entries, and raise and clear alarms'
   },
-  decay: {
+  diskCorruption: {
     runner: 'store',
     overrides: {
       members: ['control-0/store', 'control-1/store', 'control-2/store'],
@@ -327,7 +327,7 @@ export const mutationWorkloads = {
     },
     description: 'stores with disk corruption on one member, while members crash or are isolated'
   },
-  losses: {
+  lostFiles: {
     runner: 'store',
     overrides: {
       members: ['control-0/store', 'control-1/store', 'control-2/store'],
@@ -362,7 +362,7 @@ export const mutationWorkloads = {
     },
     description: 'stores with one-second leases, whose leaders are slow, crash or are isolated'
   },
-  deposedLeases: {
+  isolatedLeaseLeaders: {
     runner: 'lease',
     overrides: {
       ...threeMembers,
@@ -385,7 +385,7 @@ export const mutationWorkloads = {
     description:
       'stores with one-second leases, whose leaders have slow clocks and are isolated from their peers but not from lease holders'
   },
-  checkpoints: {
+  leaseCheckpoints: {
     runner: 'lease',
     overrides: {
       ...threeMembers,
@@ -408,7 +408,7 @@ export const mutationWorkloads = {
     },
     description: 'stores whose leaders die every few seconds, after a checkpoint of every lease'
   },
-  rights: {
+  permissions: {
     runner: 'auth',
     overrides: {
       ...threeMembers,
@@ -452,7 +452,7 @@ export const mutationWorkloads = {
     },
     description: 'two apiservers, one node and many users; apiservers and store leaders die, and all are cut off now and then'
   },
-  sharers: {
+  sharedObjects: {
     runner: 'cluster',
     overrides: {
       shape: { ...smallCluster, stores: 1, apiservers: 1 },
@@ -469,7 +469,7 @@ export const mutationWorkloads = {
     },
     description: 'one API server, and many users who update, delete and create shared objects'
   },
-  definitions: {
+  customResources: {
     runner: 'cluster',
     overrides: {
       shape: { ...smallCluster, stores: 1, apiservers: 1 },
@@ -484,7 +484,7 @@ export const mutationWorkloads = {
     },
     description: 'a cluster without faults, with custom resource definitions that are deleted immediately or cannot be converted'
   },
-  owners: {
+  ownerReferences: {
     runner: 'cluster',
     overrides: {
       shape: { ...smallCluster, stores: 1, apiservers: 1 },
@@ -501,7 +501,7 @@ export const mutationWorkloads = {
     },
     description: 'one API server, and many users who create objects whose owner references are often wrong'
   },
-  holders: {
+  informers: {
     runner: 'cluster',
     overrides: {
       shape: { ...smallCluster, stores: 1, apiservers: 1 },
@@ -565,7 +565,7 @@ export const mutationWorkloads = {
     },
     description: 'controllers that reach their API server over links that reorder messages, and users who constantly change Deployments'
   },
-  drains: {
+  evictions: {
     runner: 'cluster',
     overrides: {
       ...laggingControllers,
@@ -579,17 +579,17 @@ export const mutationWorkloads = {
     },
     description: 'two clients that constantly evict pods covered by disruption budgets, with a lagging disruption controller'
   },
-  works: {
+  jobsAndDaemonSets: {
     runner: 'cluster',
     overrides: { ...laggingControllers, users: 2, recoveryMs: 60_000, kept: ['work', 'errand', 'everywhere'] },
     description: 'Jobs and DaemonSets with lagging controllers'
   },
-  shelves: {
+  volumeClaims: {
     runner: 'cluster',
     overrides: { ...laggingControllers, kept: ['volume', 'claim'], thinkMs: 100, forMs: 4000 },
     description: 'PersistentVolumeClaims that compete for a few volumes'
   },
-  absences: {
+  nodeOutages: {
     runner: 'cluster',
     overrides: {
       ...laggingControllers,
@@ -606,7 +606,7 @@ export const mutationWorkloads = {
     },
     description: 'nodes that run StatefulSet pods and are down for longer than their grace period'
   },
-  crowds: {
+  serviceAddresses: {
     runner: 'cluster',
     overrides: {
       ...laggingControllers,

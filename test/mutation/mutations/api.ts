@@ -9,11 +9,11 @@ export const apiMutations: readonly Mutation[] = [
     file: 'lib/kubernetes/apiserver/storage/watch-cache/reflector.ts',
     replace: [
       [
-        '        this.awaitRevision(outcome.value.revision, later)',
-        '        if (this.ready) this.#cache.revision = Math.max(this.#cache.revision, outcome.value.revision)\n        this.awaitRevision(outcome.value.revision, later)'
+        '        this.awaitRevision(outcome.value.revision, deferredReply)',
+        '        if (this.ready) this.#cache.revision = Math.max(this.#cache.revision, outcome.value.revision)\n        this.awaitRevision(outcome.value.revision, deferredReply)'
       ]
     ],
-    habitat: 'apiservers',
+    workload: 'apiservers',
     caught: { seeds: 20, of: 20 },
     seedsMax: 10,
     caughtBy: [
@@ -27,7 +27,7 @@ export const apiMutations: readonly Mutation[] = [
     modelledOn: 'Kubernetes [#123072](https://github.com/kubernetes/kubernetes/issues/123072), the watch cache lost events',
     file: 'lib/kubernetes/apiserver/storage/watch-cache/reflector.ts',
     replace: [['const startRevision = this.#cache.revision + 1', 'const startRevision = this.#cache.revision + 2']],
-    habitat: 'cluster',
+    workload: 'cluster',
     caught: { seeds: 3, of: 6 },
     seedsMax: 20,
     caughtBy: [
@@ -40,8 +40,8 @@ export const apiMutations: readonly Mutation[] = [
     modelledOn:
       'Kubernetes [#58545](https://github.com/kubernetes/kubernetes/issues/58545), delete notifications carried an old resource version',
     file: 'lib/kubernetes/apiserver/storage/watch-cache/watch-cache.ts',
-    replace: [['entry: prev.at(revision).settle(), prev, revision })', 'entry: prev, prev, revision })']],
-    habitat: 'apiservers',
+    replace: [['entry: prev.atRevision(revision).packIfLarge(), prev, revision })', 'entry: prev, prev, revision })']],
+    workload: 'apiservers',
     caught: { seeds: 6, of: 6 },
     seedsMax: 10,
     caughtBy: [
@@ -61,7 +61,7 @@ export const apiMutations: readonly Mutation[] = [
         '? registry.cache.revision : Math.max(registry.cache.revision, parseRevision(options.version))'
       ]
     ],
-    habitat: 'apiservers',
+    workload: 'apiservers',
     caught: { seeds: 6, of: 6 },
     seedsMax: 10,
     caughtBy: [
@@ -76,9 +76,9 @@ export const apiMutations: readonly Mutation[] = [
     file: 'lib/kubernetes/apiserver/storage/watch-cache/watch-cache.ts',
     replace: [
       ['export const historyEventsMax = 1024', 'export const historyEventsMax = 8'],
-      ['    if (revision < this.since) return undefined\n', '    if (revision < 0) return undefined\n']
+      ['    if (revision < this.historyStartRevision) return undefined\n', '    if (revision < 0) return undefined\n']
     ],
-    habitat: 'apiservers',
+    workload: 'apiservers',
     caught: { seeds: 6, of: 6 },
     seedsMax: 10,
     caughtBy: ['a list and the watch from it miss nothing', 'a watch that is open while nothing fails catches up']
@@ -90,7 +90,7 @@ export const apiMutations: readonly Mutation[] = [
     replace: [
       ['if ((history[middle] as CacheEvent).revision <= revision) low', 'if ((history[middle] as CacheEvent).revision < revision) low']
     ],
-    habitat: 'apiservers',
+    workload: 'apiservers',
     caught: { seeds: 6, of: 6 },
     seedsMax: 10,
     caughtBy: [
@@ -104,7 +104,7 @@ export const apiMutations: readonly Mutation[] = [
     modelledOn: '[Jepsen: jetcd 0.8.2](https://jepsen.io/analyses/jetcd-0.8.2): a transaction appeared to fail and took effect',
     file: 'lib/kubernetes/apiserver/storage/store-client.ts',
     replace: [['uncertain ||= !outcome.error.definite', 'uncertain ||= false']],
-    habitat: 'apiservers',
+    workload: 'apiservers',
     caught: { seeds: 3, of: 6 },
     seedsMax: 20,
     caughtBy: [
@@ -118,11 +118,11 @@ export const apiMutations: readonly Mutation[] = [
     file: 'lib/kubernetes/apiserver/storage/watch-cache/reflector.ts',
     replace: [
       [
-        '    this.#fresh.push(later)\n  }',
-        '    if (this.ready) return this.#events.answer(later, { revision: this.#cache.revision })\n    this.#fresh.push(later)\n  }'
+        '    this.#freshnessWaiters.push(deferredReply)\n  }',
+        '    if (this.ready) return this.#callbacks.answer(deferredReply, { revision: this.#cache.revision })\n    this.#freshnessWaiters.push(deferredReply)\n  }'
       ]
     ],
-    habitat: 'apiservers',
+    workload: 'apiservers',
     caught: { seeds: 5, of: 6 },
     seedsMax: 12,
     caughtBy: [
@@ -138,10 +138,10 @@ export const apiMutations: readonly Mutation[] = [
     replace: [
       [
         '      const source = opened.value\n',
-        '      const source = opened.value\n      for (const { later } of this.#waiting.splice(0)) this.#events.answer(later, { revision: this.#cache.revision })\n'
+        '      const source = opened.value\n      for (const { deferredReply } of this.#revisionWaiters.splice(0)) this.#callbacks.answer(deferredReply, { revision: this.#cache.revision })\n'
       ]
     ],
-    habitat: 'apiservers',
+    workload: 'apiservers',
     caught: { seeds: 6, of: 10 },
     seedsMax: 10,
     caughtBy: [
@@ -156,7 +156,7 @@ export const apiMutations: readonly Mutation[] = [
     replace: [
       ['    resourceVersion: String(revision),\n    creationTimestamp', '    resourceVersion: String(revision + 1),\n    creationTimestamp']
     ],
-    habitat: 'apiservers',
+    workload: 'apiservers',
     caught: { seeds: 6, of: 6 },
     seedsMax: 10,
     caughtBy: [
@@ -173,9 +173,9 @@ export const apiMutations: readonly Mutation[] = [
     // The code checks that the cache is still at that revision both before and after it queries the store, so we remove both checks.
     replace: [
       ['if (revision <= cache.revision && revision >= cacher.lastRevision) {', 'if (revision <= cache.revision) {'],
-      ['if (cacher.lastRevision <= revision) return fromCache(', 'return fromCache(']
+      ['if (cacher.lastRevision <= revision) return readPageFromCache(', 'return readPageFromCache(']
     ],
-    habitat: 'apiservers',
+    workload: 'apiservers',
     caught: { seeds: 6, of: 12 },
     seedsMax: 20,
     caughtBy: [
@@ -193,7 +193,7 @@ export const apiMutations: readonly Mutation[] = [
         '  } else meta.resourceVersion = String(revision)'
       ]
     ],
-    habitat: 'apiservers',
+    workload: 'apiservers',
     caught: { seeds: 6, of: 6 },
     seedsMax: 10,
     caughtBy: [
@@ -207,8 +207,8 @@ export const apiMutations: readonly Mutation[] = [
     modelledOn:
       '[Sieve](https://github.com/sieve-project/sieve/blob/main/docs/bugs.md): time traveling, where an object is deleted in place of an earlier one with the same name',
     file: 'lib/kubernetes/apiserver/resources/deletion-rules.ts',
-    replace: [['if (uid !== undefined && uid !== found) {', "if (uid !== undefined && uid === '' && uid !== found) {"]],
-    habitat: 'sharers',
+    replace: [['if (uid !== undefined && uid !== actualUid) {', "if (uid !== undefined && uid === '' && uid !== actualUid) {"]],
+    workload: 'sharedObjects',
     caught: { seeds: 10, of: 10 },
     seedsMax: 10,
     caughtBy: ['a write that names a uid succeeds only on the object of that uid']
@@ -224,7 +224,7 @@ export const apiMutations: readonly Mutation[] = [
         'if (resourceVersion !== undefined && Number(resourceVersion) > revision) {'
       ]
     ],
-    habitat: 'sharers',
+    workload: 'sharedObjects',
     caught: { seeds: 9, of: 10 },
     seedsMax: 10,
     caughtBy: ['an update that names a resourceVersion succeeds only on the object at that resourceVersion']

@@ -19,21 +19,21 @@ export const authMutations: readonly Mutation[] = [
     file: 'lib/store/mvcc/mvcc.ts',
     replace: [
       [
-        'caller === undefined || !this.auth.isEnabled ? undefined : misfitOfCaller(this, caller, command)',
+        'caller === undefined || !this.auth.isEnabled ? undefined : checkCommandAccess(this, caller, command)',
         'undefined as Failure | undefined'
       ],
       [
         '    return raft.isLeader ?',
-        '    const { mvcc } = this.#deps.stateMachine\n    const denied = caller !== undefined && mvcc.auth.isEnabled ? misfitOfCaller(mvcc, caller, command) : undefined\n    if (denied !== undefined) return toRejection(denied)\n    return raft.isLeader ?',
+        '    const { mvcc } = this.#deps.stateMachine\n    const denied = caller !== undefined && mvcc.auth.isEnabled ? checkCommandAccess(mvcc, caller, command) : undefined\n    if (denied !== undefined) return toRejection(denied)\n    return raft.isLeader ?',
         'lib/store/member/kv/writes.ts'
       ],
       [
         'const pendingMax =',
-        "import { toRejection } from './conversions.js'\nimport { misfitOfCaller } from '../../mvcc/access.js'\nconst pendingMax =",
+        "import { toRejection } from './conversions.js'\nimport { checkCommandAccess } from '../../mvcc/authorization.js'\nconst pendingMax =",
         'lib/store/member/kv/writes.ts'
       ]
     ],
-    habitat: 'rights',
+    workload: 'permissions',
     caught: { seeds: 14, of: 20 },
     seedsMax: 8,
     caughtBy: [writesAuthorized, permittedNeverDenied, staleTokensRejected, anonymousRejected]
@@ -43,8 +43,8 @@ export const authMutations: readonly Mutation[] = [
     modelledOn:
       'etcd [#11651](https://github.com/etcd-io/etcd/issues/11651), members whose auth stores differ after a restart: what was applied and what was kept did not agree',
     file: 'lib/store/mvcc/snapshot.ts',
-    replace: [['auth.stand(reader.byte() === 1, reader.number())', 'auth.stand(reader.byte() === 2, reader.number())']],
-    habitat: 'rights',
+    replace: [['auth.restoreStatus(reader.byte() === 1, reader.number())', 'auth.restoreStatus(reader.byte() === 2, reader.number())']],
+    workload: 'permissions',
     caught: { seeds: 18, of: 20 },
     seedsMax: 6,
     caughtBy: [authRevisionMonotonic, authQueriesAccurate, membersAgree, anonymousRejected, writesAuthorized, readsAuthorized]
@@ -54,8 +54,8 @@ export const authMutations: readonly Mutation[] = [
     modelledOn:
       'etcd [range_perm_cache](https://github.com/etcd-io/etcd/blob/release-3.5/server/auth/range_perm_cache.go): each change to users or roles invalidates the permission cache',
     file: 'lib/store/auth/auth.ts',
-    replace: [['    this.#permitted.clear()\n', '']],
-    habitat: 'rights',
+    replace: [['    this.#permissionCache.clear()\n', '']],
+    workload: 'permissions',
     caught: { seeds: 16, of: 20 },
     seedsMax: 7,
     caughtBy: [
@@ -71,7 +71,7 @@ export const authMutations: readonly Mutation[] = [
       'etcd [authStore.UserChangePassword](https://github.com/etcd-io/etcd/blob/release-3.5/server/auth/store.go): a password change invalidates the user’s tokens',
     file: 'lib/store/member/auth/tokens.ts',
     replace: [["change.type === 'deleteUser' || change.type === 'changePassword'", "change.type === 'deleteUser'"]],
-    habitat: 'rights',
+    workload: 'permissions',
     caught: { seeds: 13, of: 20 },
     seedsMax: 8,
     caughtBy: [staleTokensRejected]
@@ -87,7 +87,7 @@ export const authMutations: readonly Mutation[] = [
         'this.#deps.access.checkRead(ctx, query) ?? reads.confirmKeyRead(ctx, reply => ctx.reply(reply, readRange(this.#deps.stateMachine.mvcc, query)))'
       ]
     ],
-    habitat: 'rights',
+    workload: 'permissions',
     caught: { seeds: 7, of: 20 },
     seedsMax: 15,
     caughtBy: [readsAuthorized, permittedNeverDenied, staleTokensRejected, anonymousRejected]

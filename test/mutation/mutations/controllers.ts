@@ -14,7 +14,7 @@ export const controllerMutations: readonly Mutation[] = [
         'updateStatus(resources.deployments, { ...next, metadata: { ...next.metadata, resourceVersion: undefined as unknown as string } })'
       ]
     ],
-    habitat: 'rollouts',
+    workload: 'rollouts',
     caught: { seeds: 9, of: 10 },
     seedsMax: 10,
     caughtBy: ['a write takes effect at most once']
@@ -26,11 +26,11 @@ export const controllerMutations: readonly Mutation[] = [
     file: 'lib/kubernetes/client/informer.ts',
     replace: [
       [
-        '    for (const key of [...this.#store.keys()]) if (!present.has(key)) this.#forget(key, undefined)\n',
-        "    if (present.size < 0) this.#forget('', undefined)\n"
+        '    for (const key of [...this.#store.keys()]) if (!present.has(key)) this.#remove(key, undefined)\n',
+        "    if (present.size < 0) this.#remove('', undefined)\n"
       ]
     ],
-    habitat: 'holders',
+    workload: 'informers',
     caught: { seeds: 8, of: 12 },
     seedsMax: 10,
     caughtBy: [
@@ -44,7 +44,7 @@ export const controllerMutations: readonly Mutation[] = [
       'client-go’s [informers](https://pkg.go.dev/k8s.io/client-go/tools/cache#SharedInformer): a client’s handlers are notified of the states of an object in order',
     file: 'lib/kubernetes/client/informer.ts',
     replace: [['!isNewer(object, old) && !(isListed && isNewer(old, object))) return', '!isListed && isNewer(old, object)) return']],
-    habitat: 'holders',
+    workload: 'informers',
     caught: { seeds: 7, of: 8 },
     seedsMax: 10,
     caughtBy: ['an informer tells its handlers of the changes of an object in their order, each once']
@@ -53,8 +53,8 @@ export const controllerMutations: readonly Mutation[] = [
     name: 'a controller does not wait for its own writes to reach its cache',
     modelledOn: 'KubeRay [#715](https://github.com/ray-project/kuberay/issues/715), more pods than asked for, from a cache that was behind',
     file: 'lib/kubernetes/client/write-tracker.ts',
-    replace: [['first.number <= mark', 'first.number < 0']],
-    habitat: 'rollouts',
+    replace: [['first.sequence <= sequence', 'first.sequence < 0']],
+    workload: 'rollouts',
     caught: { seeds: 5, of: 18 },
     seedsMax: 20,
     caughtBy: ['a replica set never has more pods than were asked for, creations in doubt aside']
@@ -64,7 +64,7 @@ export const controllerMutations: readonly Mutation[] = [
     modelledOn: 'Kubernetes [#1139](https://github.com/kubernetes/kubernetes/issues/1139), pods scheduled twice',
     file: 'lib/kubernetes/apiserver/subresources/binding.ts',
     replace: [['if (pod.spec.nodeName) throw conflict(', "if (pod.spec.nodeName === '') throw conflict("]],
-    habitat: 'schedulers',
+    workload: 'schedulers',
     caught: { seeds: 10, of: 10 },
     seedsMax: 10,
     caughtBy: ['a pod is bound to one node, once']
@@ -75,7 +75,7 @@ export const controllerMutations: readonly Mutation[] = [
       'Kubernetes [#65200](https://github.com/kubernetes/kubernetes/issues/65200) and [#88097](https://github.com/kubernetes/kubernetes/issues/88097), dependents of an existing owner were deleted because another object had a wrong reference to it',
     file: 'lib/kubernetes/controllers/garbage-collector/garbage-collector.ts',
     replace: [['JSON.stringify([apiVersion, kind, namespace, name, uid])', 'JSON.stringify([uid])']],
-    habitat: 'owners',
+    workload: 'ownerReferences',
     caught: { seeds: 10, of: 10 },
     seedsMax: 10,
     caughtBy: ['nothing is deleted whose owner lives']
@@ -86,7 +86,7 @@ export const controllerMutations: readonly Mutation[] = [
       'a kabuki bug in which a custom resource that could not be listed blocked the garbage collector forever; [upstream](https://github.com/kubernetes/kubernetes/blob/v1.34.3/pkg/controller/garbagecollector/garbagecollector.go) continues without such kinds',
     file: 'lib/kubernetes/controllers/garbage-collector/garbage-collector.ts',
     replace: [['this.#scope.optionalInformer(', 'this.#scope.informer(']],
-    habitat: 'definitions',
+    workload: 'customResources',
     caught: { seeds: 6, of: 8 },
     seedsMax: 10,
     caughtBy: ['once all faults have ended, the cluster becomes what was asked for']

@@ -25,7 +25,7 @@ export const diskMutations: readonly Mutation[] = [
         '    log.save(ctx, { snapshot: { index, term, fileName } })\n    const failure = yield* writeInChunks('
       ]
     ],
-    habitat: 'disks',
+    workload: 'snapshotPowerLoss',
     caught: { seeds: 12, of: 20 },
     seedsMax: 13,
     caughtBy: ['a log is found damaged only where its disk decayed']
@@ -35,7 +35,7 @@ export const diskMutations: readonly Mutation[] = [
     modelledOn: corruptionPaper,
     file: 'lib/store/member/snapshots/file-format.ts',
     replace: [["assert(crc32c(bytes, start, end) === view.getUint32(at + 4, true), 'a chunk", "assert(true, 'a chunk"]],
-    habitat: 'decay',
+    workload: 'diskCorruption',
     caught: { seeds: 8, of: 60 },
     seedsMax: 38,
     caughtBy: ['members that caught up hold equal states', 'no member fails by a fault of its own']
@@ -48,7 +48,7 @@ export const diskMutations: readonly Mutation[] = [
       ['this.#held.length === 0 && reserve.checkSpace(bytes)', 'reserve.isDiskFull || reserve.checkSpace(bytes)'],
       ['if (!mustSync) return', 'if (!mustSync || this.#deps.reserve.isDiskFull) return', 'lib/store/member/disk/durable-log.ts']
     ],
-    habitat: 'fullDisks',
+    workload: 'fullDisks',
     caught: { seeds: 17, of: 20 },
     seedsMax: 12,
     caughtBy: ['a log is found damaged only where its disk decayed', 'no member fails by a fault of its own']
@@ -58,7 +58,7 @@ export const diskMutations: readonly Mutation[] = [
     modelledOn: etcdQuotaDocs,
     file: 'lib/store/member/disk/disk-reserve.ts',
     replace: [['    this.#availableBytes -= bytes\n', '']],
-    habitat: 'fullDisks',
+    workload: 'fullDisks',
     caught: { seeds: 18, of: 20 },
     seedsMax: 12,
     caughtBy: ['no member fails by a fault of its own']
@@ -71,7 +71,7 @@ export const diskMutations: readonly Mutation[] = [
       ['    else this.#reports.delete(member)\n', ''],
       ['const reportTtlMs = 5_000', 'const reportTtlMs = Number.POSITIVE_INFINITY']
     ],
-    habitat: 'manyFullDisks',
+    workload: 'manyFullDisks',
     caught: { seeds: 13, of: 20 },
     seedsMax: 10,
     caughtBy: ['once a majority has healed, its members take writes again within the bound, whatever the others do']

@@ -10,7 +10,7 @@ export const leaseMutations: readonly Mutation[] = [
     modelledOn: 'etcd [#12528](https://github.com/etcd-io/etcd/issues/12528), a stale leader keeps managing leases',
     file: 'lib/store/member/leases/lease-service.ts',
     replace: [['reads.confirm(ctx, reply => {', `${skipLeadershipCheck}reply => {`]],
-    habitat: 'deposedLeases',
+    workload: 'isolatedLeaseLeaders',
     caught: { seeds: 2, of: 20 },
     seedsMax: 50,
     caughtBy: [
@@ -25,7 +25,7 @@ export const leaseMutations: readonly Mutation[] = [
     replace: [
       ['reads.confirm(ctx, reply => ctx.reply(reply, this.#readLease(', `${skipLeadershipCheck}reply => ctx.reply(reply, this.#readLease(`]
     ],
-    habitat: 'deposedLeases',
+    workload: 'isolatedLeaseLeaders',
     caught: { seeds: 7, of: 20 },
     seedsMax: 15,
     caughtBy: [
@@ -40,7 +40,7 @@ export const leaseMutations: readonly Mutation[] = [
       'etcd [#9924](https://github.com/etcd-io/etcd/pull/9924): a renewal must clear the checkpoint through the log, or a new leader starts from it',
     file: 'lib/store/member/leases/lessor.ts',
     replace: [['if (checkpoint === 0) return', 'if (checkpoint >= 0) return']],
-    habitat: 'checkpoints',
+    workload: 'leaseCheckpoints',
     caught: { seeds: 6, of: 20 },
     seedsMax: 17,
     caughtBy: ['a lease lives for its time to live from its last acknowledged grant or renewal, less what clocks err, unless it is revoked']
@@ -56,7 +56,7 @@ export const leaseMutations: readonly Mutation[] = [
         'ctx.reply(reply, { ttlSeconds: 0, revision: mvcc.revision })'
       ]
     ],
-    habitat: 'leases',
+    workload: 'leases',
     caught: { seeds: 6, of: 20 },
     seedsMax: 17,
     caughtBy: ['a lease that was told gone is never there again', 'the keys of a lease are gone once it is']
@@ -73,7 +73,7 @@ export const leaseMutations: readonly Mutation[] = [
       // Allow one-second leases, so that enough leases expire during a run.
       ['const ttlSecondsMinDefault = 2', 'const ttlSecondsMinDefault = 1', 'lib/store/member/leases/lessor.ts']
     ],
-    habitat: 'leases',
+    workload: 'leases',
     caught: { seeds: 9, of: 20 },
     seedsMax: 15,
     caughtBy: ['a lease lives for its time to live from its last acknowledged grant or renewal, less what clocks err, unless it is revoked']
@@ -84,7 +84,7 @@ export const leaseMutations: readonly Mutation[] = [
       'etcd [API](https://etcd.io/docs/v3.5/learning/api/#lease-api): when a lease expires or is revoked, all keys attached to it are deleted',
     file: 'lib/store/mvcc/mvcc.ts',
     replace: [['for (const key of [...lease.keys].sort())', 'for (const key of [...lease.keys].sort().slice(0, 2))']],
-    habitat: 'leases',
+    workload: 'leases',
     caught: { seeds: 10, of: 10 },
     seedsMax: 10,
     caughtBy: [

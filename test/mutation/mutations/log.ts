@@ -2,7 +2,7 @@
 
 import type { Mutation } from '../mutation.js'
 
-const skipDurablePositionCheck = ['if (durable !== undefined && isBefore(reached, durable))', 'if (durable === null)'] as const
+const skipDurablePositionCheck = ['if (durable !== undefined && isBefore(lastBatchEnd, durable))', 'if (durable === null)'] as const
 
 export const logMutations: readonly Mutation[] = [
   {
@@ -12,7 +12,7 @@ export const logMutations: readonly Mutation[] = [
     replace: [
       ['  if (end > bytes.length || crc32c(bytes, at + batchHeaderBytes, end) !== header.bodyChecksum) {', '  if (end > bytes.length) {']
     ],
-    habitat: 'outages',
+    workload: 'largeWritePowerLoss',
     caught: { seeds: 5, of: 20 },
     seedsMax: 29,
     caughtBy: [
@@ -26,8 +26,8 @@ export const logMutations: readonly Mutation[] = [
     modelledOn:
       'etcd [#6191](https://github.com/etcd-io/etcd/issues/6191), a checksum that does not fit: data was lost, and cutting it off would lose acknowledged entries',
     file: 'lib/store/wal/recover.ts',
-    replace: [['const cut = last < end && isTornBody(bytes, at, end)', 'const cut = last < bytes.length'], skipDurablePositionCheck],
-    habitat: 'decay',
+    replace: [['const isTorn = last < end && isTornBody(bytes, at, end)', 'const isTorn = last < bytes.length'], skipDurablePositionCheck],
+    workload: 'diskCorruption',
     caught: { seeds: 12, of: 30 },
     seedsMax: 50,
     caughtBy: ['no member fails by a fault of its own']
@@ -38,7 +38,7 @@ export const logMutations: readonly Mutation[] = [
       '[Raft thesis](https://github.com/ongardie/dissertation) §3.8: a server that lost its persistent state may not rejoin as it was',
     file: 'lib/store/wal/recover.ts',
     replace: [skipDurablePositionCheck],
-    habitat: 'losses',
+    workload: 'lostFiles',
     caught: { seeds: 27, of: 30 },
     seedsMax: 10,
     caughtBy: ['no member fails by a fault of its own', 'a term has at most one leader']
@@ -52,7 +52,7 @@ export const logMutations: readonly Mutation[] = [
       ['    log.save(ctx, { snapshot: { index, term, fileName } })\n', ''],
       ["    ctx.log('snapshot taken'", "    log.save(ctx, { snapshot: { index, term, fileName } })\n    ctx.log('snapshot taken'"]
     ],
-    habitat: 'disks',
+    workload: 'snapshotPowerLoss',
     caught: { seeds: 12, of: 20 },
     seedsMax: 13,
     caughtBy: [
@@ -67,11 +67,11 @@ export const logMutations: readonly Mutation[] = [
     file: 'lib/store/wal/writer.ts',
     replace: [
       [
-        '(segments[kept] as { firstIndex: number }).firstIndex > snapshotIndex + 1',
-        '(segments[kept] as { firstIndex: number }).firstIndex > snapshotIndex + 2'
+        '(segments[firstNeeded] as { firstIndex: number }).firstIndex > snapshotIndex + 1',
+        '(segments[firstNeeded] as { firstIndex: number }).firstIndex > snapshotIndex + 2'
       ]
     ],
-    habitat: 'disks',
+    workload: 'snapshotPowerLoss',
     caught: { seeds: 10, of: 20 },
     seedsMax: 16,
     caughtBy: [

@@ -9,7 +9,7 @@ export const managedKindMutations: readonly Mutation[] = [
       'Kubernetes [disruptedPods](https://pkg.go.dev/k8s.io/api/policy/v1#PodDisruptionBudgetStatus): pods whose eviction was processed and not yet observed by the controller',
     file: 'lib/kubernetes/controllers/disruption/budget-plan.ts',
     replace: [['endMs !== undefined && endMs >= nowMs)', 'endMs !== undefined && endMs < 0)']],
-    habitat: 'drains',
+    workload: 'evictions',
     caught: { seeds: 4, of: 4 },
     seedsMax: 10,
     caughtBy: ['evictions leave as many healthy pods as their budget asks for']
@@ -20,7 +20,7 @@ export const managedKindMutations: readonly Mutation[] = [
       'Kubernetes [disruptionsAllowed](https://pkg.go.dev/k8s.io/api/policy/v1#PodDisruptionBudgetStatus): the number of disruptions that are currently allowed',
     file: 'lib/kubernetes/apiserver/subresources/eviction.ts',
     replace: [['const disruptionsAllowed = status.disruptionsAllowed - 1', 'const { disruptionsAllowed } = status']],
-    habitat: 'drains',
+    workload: 'evictions',
     caught: { seeds: 4, of: 4 },
     seedsMax: 10,
     caughtBy: ['evictions leave as many healthy pods as their budget asks for']
@@ -31,7 +31,7 @@ export const managedKindMutations: readonly Mutation[] = [
       'Kubernetes [KEP-2307](https://github.com/kubernetes/enhancements/tree/master/keps/sig-apps/2307-job-tracking-without-lingering-pods): a pod is noted by its uid, and counted once',
     file: 'lib/kubernetes/controllers/job/job-tracking.ts',
     replace: [['succeeded.push(uidOf(pod))', "succeeded.push(uidOf(pod), 'again')"]],
-    habitat: 'works',
+    workload: 'jobsAndDaemonSets',
     caught: { seeds: 2, of: 3 },
     seedsMax: 10,
     caughtBy: ['a job counts each pod that succeeded once, and is complete when enough have']
@@ -42,7 +42,7 @@ export const managedKindMutations: readonly Mutation[] = [
       'Kubernetes [TTL-after-finished](https://kubernetes.io/docs/concepts/workloads/controllers/ttlafterfinished/): a Job is eligible to be cleaned up some seconds after it finishes',
     file: 'lib/kubernetes/controllers/job/ttl-after-finished.ts',
     replace: [['finishedMs + seconds * 1000', 'finishedMs']],
-    habitat: 'works',
+    workload: 'jobsAndDaemonSets',
     caught: { seeds: 3, of: 3 },
     seedsMax: 10,
     caughtBy: ['a job that is over stays for as long as it says']
@@ -53,7 +53,7 @@ export const managedKindMutations: readonly Mutation[] = [
       'KubeRay [#715](https://github.com/ray-project/kuberay/issues/715), as a Job: more pods than asked for, from a cache that was behind',
     file: 'lib/kubernetes/controllers/pods/owned-pods.ts',
     replace: [['scope.informer(', "scope[options.kind === 'Job' ? 'optionalInformer' : 'informer']("]],
-    habitat: 'works',
+    workload: 'jobsAndDaemonSets',
     caught: { seeds: 1, of: 3 },
     seedsMax: 20,
     caughtBy: ['a job never has more pods at once than it may, creations in doubt aside']
@@ -63,8 +63,13 @@ export const managedKindMutations: readonly Mutation[] = [
     modelledOn:
       'KubeRay [#715](https://github.com/ray-project/kuberay/issues/715), as a DaemonSet: two pods on a node, from a cache that was behind',
     file: 'lib/kubernetes/controllers/controller.ts',
-    replace: [['!this.#writes.isSeen(mark)', "!this.ctx.self.endsWith('/daemonset-controller') && !this.#writes.isSeen(mark)"]],
-    habitat: 'works',
+    replace: [
+      [
+        '!this.#writes.isObserved(writeSequence)',
+        "!this.ctx.self.endsWith('/daemonset-controller') && !this.#writes.isObserved(writeSequence)"
+      ]
+    ],
+    workload: 'jobsAndDaemonSets',
     caught: { seeds: 2, of: 9 },
     seedsMax: 25,
     caughtBy: ['a daemon set never has two pods on a node, creations in doubt aside']
@@ -77,7 +82,7 @@ export const managedKindMutations: readonly Mutation[] = [
     replace: [
       ["{ preconditions: { uid: pod.metadata.uid ?? '' } }", "{ gracePeriodSeconds: 0, preconditions: { uid: pod.metadata.uid ?? '' } }"]
     ],
-    habitat: 'absences',
+    workload: 'nodeOutages',
     caught: { seeds: 3, of: 5 },
     seedsMax: 15,
     caughtBy: ['a pod of a stateful set is gone only once its containers have ended, or its node is gone']
@@ -87,8 +92,8 @@ export const managedKindMutations: readonly Mutation[] = [
     modelledOn:
       'Kubernetes [pod garbage collection](https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-garbage-collection): orphans are those bound to a node which no longer exists',
     file: 'lib/kubernetes/controllers/pod-gc/pod-gc.ts',
-    replace: [['this.#missing.get(name)?.gone === true', 'this.#missing.get(name)?.gone !== true']],
-    habitat: 'absences',
+    replace: [['this.#missingNodes.get(name)?.gone === true', 'this.#missingNodes.get(name)?.gone !== true']],
+    workload: 'nodeOutages',
     caught: { seeds: 4, of: 4 },
     seedsMax: 10,
     caughtBy: ['a pod is collected as an orphan only if its node is gone']
@@ -100,11 +105,11 @@ export const managedKindMutations: readonly Mutation[] = [
     file: 'lib/kubernetes/controllers/storage/binder.ts',
     replace: [
       [
-        'annotated({ ...volume, spec: { ...volume.spec, claimRef } }, ours)',
-        "annotated({ ...volume, metadata: { ...volume.metadata, resourceVersion: '' }, spec: { ...volume.spec, claimRef } }, ours)"
+        'withAnnotations({ ...volume, spec: { ...volume.spec, claimRef } }, boundByController)',
+        "withAnnotations({ ...volume, metadata: { ...volume.metadata, resourceVersion: '' }, spec: { ...volume.spec, claimRef } }, boundByController)"
       ]
     ],
-    habitat: 'shelves',
+    workload: 'volumeClaims',
     caught: { seeds: 1, of: 4 },
     seedsMax: 30,
     caughtBy: ['a claim is bound to one volume, and a volume to one claim']
@@ -115,7 +120,7 @@ export const managedKindMutations: readonly Mutation[] = [
       'Kubernetes [KEP-1880](https://github.com/kubernetes/enhancements/tree/master/keps/sig-network/1880-multiple-service-cidrs): the IPAddress object makes that no two Services have one address',
     file: 'lib/kubernetes/apiserver/admission/services/allocation.ts',
     replace: [["keys.map(key => ({ key, target: 'create', result: 'equal', operand: 0 }) as const)", '[]']],
-    habitat: 'crowds',
+    workload: 'serviceAddresses',
     caught: { seeds: 4, of: 4 },
     seedsMax: 10,
     caughtBy: ['no two services have the same address']

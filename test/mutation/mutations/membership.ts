@@ -9,7 +9,7 @@ export const membershipMutations: readonly Mutation[] = [
       '[Raft thesis](https://github.com/ongardie/dissertation) §4.2.1: a server that catches up is not counted for a majority yet',
     file: 'lib/store/raft/leader.ts',
     replace: [['voters.map(voter => reachedBy(core, voter))', '[core.id, ...core.peers].map(voter => reachedBy(core, voter))']],
-    habitat: 'migrations',
+    workload: 'raftMembership',
     caught: { seeds: 23, of: 300 },
     seedsMax: 100,
     caughtBy: ['Durability: what is applied is on the disks of a majority']
@@ -19,8 +19,8 @@ export const membershipMutations: readonly Mutation[] = [
     modelledOn:
       '[raft-dev](https://groups.google.com/g/raft-dev/c/t4xj6dJTP6E), the bug in single-server membership changes: a leader that changes members before the change before is committed',
     file: 'lib/store/raft/membership-change.ts',
-    replace: [["  if (isPending(core) || core.membership.outgoing !== undefined) return 'a change is pending'\n", '']],
-    habitat: 'migrations',
+    replace: [["  if (isChangePending(core) || core.membership.outgoing !== undefined) return 'a change is pending'\n", '']],
+    workload: 'raftMembership',
     caught: { seeds: 292, of: 300 },
     seedsMax: 15,
     caughtBy: [
@@ -40,7 +40,7 @@ export const membershipMutations: readonly Mutation[] = [
         'return reached'
       ]
     ],
-    habitat: 'replacements',
+    workload: 'raftJointConsensus',
     caught: { seeds: 46, of: 300 },
     seedsMax: 60,
     caughtBy: ['Durability: what is applied is on the disks of a majority']
@@ -50,9 +50,9 @@ export const membershipMutations: readonly Mutation[] = [
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) §6: separate majorities, not one of the union, also for elections',
     file: 'lib/store/raft/election.ts',
     replace: [
-      ['verdict(core.votes, voters, outgoing)', 'verdict(core.votes, outgoing === undefined ? voters : votersOf(core.membership))']
+      ['voteResult(core.votes, voters, outgoing)', 'voteResult(core.votes, outgoing === undefined ? voters : votersOf(core.membership))']
     ],
-    habitat: 'replacements',
+    workload: 'raftJointConsensus',
     caught: { seeds: 9, of: 1000 },
     seedsMax: 700,
     caughtBy: ['Leader completeness: a new leader has all that was committed', 'Election safety: one leader a term']
@@ -67,7 +67,7 @@ export const membershipMutations: readonly Mutation[] = [
         'return outgoing === undefined ? reached : reachedByMajority([...new Set([...voters, ...outgoing])].map(voter => reachedBy(core, voter)))'
       ]
     ],
-    habitat: 'replacements',
+    workload: 'raftJointConsensus',
     caught: { seeds: 21, of: 300 },
     seedsMax: 100,
     caughtBy: ['Durability: what is applied is on the disks of a majority']
@@ -79,11 +79,11 @@ export const membershipMutations: readonly Mutation[] = [
     file: 'lib/store/raft/membership-change.ts',
     replace: [
       [
-        "  core.changeIndex = core.appendOwn('config', encodeChange(change, context))\n",
-        "  core.changeIndex = core.appendOwn('config', encodeChange(change, context))\n  if (change.kind === 'joint') core.changeIndex = core.appendOwn('config', encodeChange({ kind: 'leave' }, ''))\n"
+        "  core.pendingChangeIndex = core.appendAsLeader('config', encodeChange(change, context))\n",
+        "  core.pendingChangeIndex = core.appendAsLeader('config', encodeChange(change, context))\n  if (change.kind === 'joint') core.pendingChangeIndex = core.appendAsLeader('config', encodeChange({ kind: 'leave' }, ''))\n"
       ]
     ],
-    habitat: 'replacements',
+    workload: 'raftJointConsensus',
     caught: { seeds: 170, of: 300 },
     seedsMax: 30,
     caughtBy: [
@@ -97,7 +97,7 @@ export const membershipMutations: readonly Mutation[] = [
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) §7: a snapshot includes the latest configuration, be it a joint one',
     file: 'lib/store/member/snapshots/file-format.ts',
     replace: [['[voters, learners, removed, returning, outgoing, learnersNext]', '[voters, learners, removed, returning, [], []]']],
-    habitat: 'replacers',
+    workload: 'memberReplacements',
     caught: { seeds: 18, of: 60 },
     seedsMax: 25,
     caughtBy: ['no member fails by a fault of its own', 'once all faults have ended, every member takes writes again within the bound']
@@ -107,7 +107,7 @@ export const membershipMutations: readonly Mutation[] = [
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) §7: a snapshot includes the latest configuration',
     file: 'lib/store/raft/core.ts',
     replace: [['    this.membership = snapshot?.membership ?? config.membership\n', '    this.membership = config.membership\n']],
-    habitat: 'movers',
+    workload: 'membershipChanges',
     caught: { seeds: 10, of: 20 },
     seedsMax: 20,
     caughtBy: ['no member fails by a fault of its own', 'once all faults have ended, every member takes writes again within the bound']
@@ -121,7 +121,7 @@ export const membershipMutations: readonly Mutation[] = [
       ['member.removal.remindNext(ctx)', ''],
       ['if (!member.removal.isRemoved(ctx.self)) return', 'if (true) return']
     ],
-    habitat: 'movers',
+    workload: 'membershipChanges',
     caught: { seeds: 16, of: 20 },
     seedsMax: 20,
     caughtBy: ['a member that was removed hears of it, stops, and leads no more']
@@ -132,7 +132,7 @@ export const membershipMutations: readonly Mutation[] = [
       '[Raft thesis](https://github.com/ongardie/dissertation) §6.4.1: a read lease must expire, because it depends on the followers’ election timeout',
     file: 'lib/store/raft/leader.ts',
     replace: [['leaseReads.nowMs() < core.leaseUntilMs', 'core.leaseUntilMs > 0']],
-    habitat: 'leaseReads',
+    workload: 'leaseReads',
     caught: { seeds: 2, of: 20 },
     seedsMax: 50,
     caughtBy: ['an answer is at least as new as every answer given before it was asked']

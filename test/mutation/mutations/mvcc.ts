@@ -8,7 +8,7 @@ export const mvccMutations: readonly Mutation[] = [
     modelledOn: 'etcd [#17780](https://github.com/etcd-io/etcd/issues/17780), the revision decreased after a crash',
     file: 'lib/store/mvcc/snapshot.ts',
     replace: [['      const revision = reader.number()\n', '      const revision = reader.number() - 1\n']],
-    habitat: 'store',
+    workload: 'store',
     caught: { seeds: 17, of: 20 },
     seedsMax: 12,
     caughtBy: [
@@ -27,7 +27,7 @@ export const mvccMutations: readonly Mutation[] = [
         '    const kv = history.versions.at(-2) ?? history.at(Number.POSITIVE_INFINITY)'
       ]
     ],
-    habitat: 'store',
+    workload: 'store',
     caught: { seeds: 9, of: 20 },
     seedsMax: 20,
     caughtBy: ['an answer is what the writes up to its revision, in their order, give', 'whatever is seen was written by somebody']
@@ -36,8 +36,8 @@ export const mvccMutations: readonly Mutation[] = [
     name: 'a range in a transaction misses the transaction’s earlier writes',
     modelledOn: 'etcd [API](https://etcd.io/docs/v3.6/learning/api_guarantees/): a transaction is atomic, its operations in order',
     file: 'lib/store/mvcc/mvcc.ts',
-    replace: [['this.#revision + (this.#changes > 0 ? 1 : 0)', 'this.#revision']],
-    habitat: 'store',
+    replace: [['this.#revision + (this.#changeCount > 0 ? 1 : 0)', 'this.#revision']],
+    workload: 'store',
     caught: { seeds: 13, of: 20 },
     seedsMax: 16,
     caughtBy: ['an answer is what the writes up to its revision, in their order, give']
@@ -46,8 +46,8 @@ export const mvccMutations: readonly Mutation[] = [
     name: 'a rejected command increments the revision',
     modelledOn: 'etcd [#18667](https://github.com/etcd-io/etcd/issues/18667), a transaction that fails leaves traces',
     file: 'lib/store/mvcc/mvcc.ts',
-    replace: [['if (this.#changes > 0) this.#revision++', "if (this.#changes > 0 || result.type === 'failed') this.#revision++"]],
-    habitat: 'store',
+    replace: [['if (this.#changeCount > 0) this.#revision++', "if (this.#changeCount > 0 || result.type === 'failed') this.#revision++"]],
+    workload: 'store',
     caught: { seeds: 7, of: 20 },
     seedsMax: 40,
     caughtBy: [
@@ -61,8 +61,10 @@ export const mvccMutations: readonly Mutation[] = [
     modelledOn:
       'etcd [#19179](https://github.com/etcd-io/etcd/issues/19179), the delete event is missing in a watch from the compacted revision; [#18089](https://github.com/etcd-io/etcd/issues/18089)',
     file: 'lib/store/mvcc/keyspace.ts',
-    replace: [['    const kept = lowerBound(this.#log, revision)\n', '    const kept = lowerBound(this.#log, revision + 1)\n']],
-    habitat: 'compactions',
+    replace: [
+      ['    const droppedCount = lowerBound(this.#log, revision)\n', '    const droppedCount = lowerBound(this.#log, revision + 1)\n']
+    ],
+    workload: 'compactions',
     caught: { seeds: 4, of: 20 },
     seedsMax: 29,
     caughtBy: [
@@ -76,7 +78,7 @@ export const mvccMutations: readonly Mutation[] = [
     modelledOn: 'etcd [#18667](https://github.com/etcd-io/etcd/issues/18667), reads of compacted revisions',
     file: 'lib/store/mvcc/mvcc.ts',
     replace: [["    return revision !== 0 && revision < this.#compactRevision ? failed('compacted') : undefined", '    return undefined']],
-    habitat: 'compactions',
+    workload: 'compactions',
     caught: { seeds: 13, of: 20 },
     seedsMax: 15,
     caughtBy: ['an answer is what the writes up to its revision, in their order, give']
@@ -87,11 +89,11 @@ export const mvccMutations: readonly Mutation[] = [
     file: 'lib/store/mvcc/keyspace.ts',
     replace: [
       [
-        'const needless = isTombstone(latest) && latest.modRevision < revision ? place + 1 : place',
-        'const needless = latest.modRevision < revision ? place + 1 : place'
+        'const obsoleteCount = isTombstone(latest) && latest.modRevision < revision ? index + 1 : index',
+        'const obsoleteCount = latest.modRevision < revision ? index + 1 : index'
       ]
     ],
-    habitat: 'compactions',
+    workload: 'compactions',
     caught: { seeds: 10, of: 20 },
     seedsMax: 16,
     caughtBy: ['an answer is what the writes up to its revision, in their order, give', 'an acknowledged write is never lost or changed']
@@ -102,9 +104,12 @@ export const mvccMutations: readonly Mutation[] = [
       'etcd [website #682](https://github.com/etcd-io/website/issues/682): the compares of nested transactions are decided before anything of the outermost is done',
     file: 'lib/store/mvcc/mvcc.ts',
     replace: [
-      ["op.type === 'txn' ? this.#branch(nested[place++] as Branch)", "op.type === 'txn' ? this.#branch((place++, this.#branchOf(op)))"]
+      [
+        "op.type === 'txn' ? this.#executeBranch(nested[nestedIndex++] as SelectedBranch)",
+        "op.type === 'txn' ? this.#executeBranch((nestedIndex++, this.#selectBranch(op)))"
+      ]
     ],
-    habitat: 'queries',
+    workload: 'queries',
     caught: { seeds: 18, of: 20 },
     seedsMax: 10,
     caughtBy: ['an answer is what the writes up to its revision, in their order, give']
@@ -114,8 +119,8 @@ export const mvccMutations: readonly Mutation[] = [
     modelledOn:
       'etcd [#20746](https://github.com/etcd-io/etcd/pull/20746): only for keys in their own order may a limit come before the sorting',
     file: 'lib/store/mvcc/range-query.ts',
-    replace: [['return isWhole(query) ? Number.POSITIVE_INFINITY : limit + 1', 'return limit + 1']],
-    habitat: 'queries',
+    replace: [['return needsFullRange(query) ? Number.POSITIVE_INFINITY : limit + 1', 'return limit + 1']],
+    workload: 'queries',
     caught: { seeds: 19, of: 20 },
     seedsMax: 10,
     caughtBy: ['an answer is what the writes up to its revision, in their order, give']
@@ -125,7 +130,7 @@ export const mvccMutations: readonly Mutation[] = [
     modelledOn: 'etcd [#14382](https://github.com/etcd-io/etcd/issues/14382): an alarm was applied, and what was saved did not know of it',
     file: 'lib/store/mvcc/snapshot.ts',
     replace: [['alarms: store.alarms.list()', 'alarms: []']],
-    habitat: 'alarms',
+    workload: 'alarms',
     caught: { seeds: 6, of: 20 },
     seedsMax: 17,
     caughtBy: [

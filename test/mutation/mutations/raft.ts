@@ -8,7 +8,7 @@ export const raftMutations: readonly Mutation[] = [
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) §5.4.2, figure 8',
     file: 'lib/store/raft/leader.ts',
     replace: [['if (index <= commit || core.log.termAt(index) !== core.term) return', 'if (index <= commit) return']],
-    habitat: 'coups',
+    workload: 'raftLeaderFailures',
     caught: { seeds: 15, of: 300 },
     seedsMax: 200,
     caughtBy: ['Leader completeness: a new leader has all that was committed']
@@ -19,12 +19,12 @@ export const raftMutations: readonly Mutation[] = [
     file: 'lib/store/raft/core.ts',
     replace: [
       [
-        "      case 'readIndexResponse':\n        this.before",
-        "      case 'readIndexResponse':\n      case 'voteResponse':\n        this.before"
+        "      case 'readIndexResponse':\n        this.messagesBeforeSave",
+        "      case 'readIndexResponse':\n      case 'voteResponse':\n        this.messagesBeforeSave"
       ],
       ["      case 'vote':\n      case 'voteResponse':\n", "      case 'vote':\n"]
     ],
-    habitat: 'elections',
+    workload: 'raftElections',
     caught: { seeds: 102, of: 300 },
     seedsMax: 30,
     caughtBy: ['A member votes once a term']
@@ -35,12 +35,12 @@ export const raftMutations: readonly Mutation[] = [
     file: 'lib/store/raft/raft.ts',
     replace: [
       [
-        'hardState: voteChanged || hardState.commit !== this.#commitGiven ? hardState : null,',
-        'hardState: hardState.commit !== this.#commitGiven ? hardState : null,'
+        'hardState: voteChanged || hardState.commit !== this.#syncedCommit ? hardState : null,',
+        'hardState: hardState.commit !== this.#syncedCommit ? hardState : null,'
       ],
       ['mustSync = voteChanged || entries.length', 'mustSync = entries.length']
     ],
-    habitat: 'elections',
+    workload: 'raftElections',
     caught: { seeds: 227, of: 300 },
     seedsMax: 15,
     caughtBy: ['A member votes once a term']
@@ -50,7 +50,7 @@ export const raftMutations: readonly Mutation[] = [
     modelledOn: '[Jepsen: Redis-Raft](https://jepsen.io/analyses/redis-raft-1b3fbf6): split brain, and updates lost',
     file: 'lib/store/raft/quorum.ts',
     replace: [['return values[majority(values.length) - 1] ?? 0', 'return values[Math.max(0, majority(values.length) - 2)] ?? 0']],
-    habitat: 'leaders',
+    workload: 'leaderFailures',
     caught: { seeds: 7, of: 20 },
     seedsMax: 29,
     caughtBy: [
@@ -69,7 +69,7 @@ export const raftMutations: readonly Mutation[] = [
         'return other.index >= this.lastIndex'
       ]
     ],
-    habitat: 'coups',
+    workload: 'raftLeaderFailures',
     caught: { seeds: 21, of: 300 },
     seedsMax: 150,
     caughtBy: ['Leader completeness: a new leader has all that was committed']
@@ -78,8 +78,8 @@ export const raftMutations: readonly Mutation[] = [
     name: 'an append truncates later entries even without a conflict',
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) figure 2, AppendEntries step 3: only what conflicts is deleted',
     file: 'lib/store/raft/log.ts',
-    replace: [['      if (mine === entry.term) continue\n', '']],
-    habitat: 'storm',
+    replace: [['      if (localTerm === entry.term) continue\n', '']],
+    workload: 'raftFaults',
     caught: { seeds: 69, of: 300 },
     seedsMax: 60,
     caughtBy: ['Durability: what is applied is on the disks of a majority', 'only what is in the log is committed']
@@ -89,7 +89,7 @@ export const raftMutations: readonly Mutation[] = [
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) figure 3, state machine safety',
     file: 'lib/store/raft/log.ts',
     replace: [
-      ['      if (mine === entry.term) continue\n', ''],
+      ['      if (localTerm === entry.term) continue\n', ''],
       ["    assert(index > this.#commit, 'what is committed is never truncated', { index, commit: this.#commit })\n", ''],
       [
         '  if (append.prevIndex < log.commit) {\n    acknowledge(core, append.from, log.commit)\n    return\n  }\n',
@@ -97,7 +97,7 @@ export const raftMutations: readonly Mutation[] = [
         'lib/store/raft/follower.ts'
       ]
     ],
-    habitat: 'storm',
+    workload: 'raftFaults',
     caught: { seeds: 90, of: 300 },
     seedsMax: 40,
     caughtBy: ['only what is in the log is committed', 'Durability: what is applied is on the disks of a majority']
@@ -107,7 +107,7 @@ export const raftMutations: readonly Mutation[] = [
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) §5.3, the consistency check',
     file: 'lib/store/raft/log.ts',
     replace: [['if (this.termAt(prev.index) !== prev.term) return undefined', 'if (prev.index > this.lastIndex) return undefined']],
-    habitat: 'coups',
+    workload: 'raftLeaderFailures',
     caught: { seeds: 222, of: 300 },
     seedsMax: 15,
     caughtBy: ['Log matching: one entry per index and term, one history before it']
@@ -118,7 +118,7 @@ export const raftMutations: readonly Mutation[] = [
       '[Raft](https://raft.github.io/raft.pdf) figure 2, AppendEntries step 5: the index of the last new entry bounds the commit index',
     file: 'lib/store/raft/follower.ts',
     replace: [['log.commitTo(Math.min(append.commit, last))', 'log.commitTo(Math.min(append.commit, log.lastIndex))']],
-    habitat: 'coups',
+    workload: 'raftLeaderFailures',
     caught: { seeds: 2, of: 300 },
     seedsMax: 1500,
     caughtBy: ['State machine safety: one entry an index']
@@ -128,7 +128,7 @@ export const raftMutations: readonly Mutation[] = [
     modelledOn: 'TiKV [#994](https://github.com/tikv/tikv/issues/994), a heartbeat’s commit index beyond the log of a follower',
     file: 'lib/store/raft/leader.ts',
     replace: [['const commit = Math.min(progress.match, core.log.commit)', 'const commit = core.log.commit']],
-    habitat: 'storm',
+    workload: 'raftFaults',
     caught: { seeds: 178, of: 300 },
     seedsMax: 20,
     caughtBy: ['only what is in the log is committed']
@@ -138,7 +138,7 @@ export const raftMutations: readonly Mutation[] = [
     modelledOn: 'd-engine [#381](https://github.com/deventlab/d-engine/issues/381), stale reads of a leader in the minority',
     file: 'lib/store/raft/leader.ts',
     replace: [['  const confirmed = reachedByQuorum(core, roundOf)', '  const confirmed = core.reads.round']],
-    habitat: 'deposed',
+    workload: 'isolatedLeaders',
     caught: { seeds: 8, of: 20 },
     seedsMax: 34,
     caughtBy: ['an answer is at least as new as every answer given before it was asked']
@@ -149,11 +149,11 @@ export const raftMutations: readonly Mutation[] = [
     file: 'lib/store/raft/leader.ts',
     replace: [
       [
-        "  return verdict(new Map([core.id, other].map(id => [id, true])), voters, outgoing) === 'won'",
-        "  return verdict(new Map(voters.map(id => [id, true])), voters, outgoing) === 'won' && other !== ''"
+        "  return voteResult(new Map([core.id, other].map(id => [id, true])), voters, outgoing) === 'won'",
+        "  return voteResult(new Map(voters.map(id => [id, true])), voters, outgoing) === 'won' && other !== ''"
       ]
     ],
-    habitat: 'schisms',
+    workload: 'partitions',
     caught: { seeds: 4, of: 60 },
     seedsMax: 150,
     caughtBy: ['an answer is at least as new as every answer given before it was asked']
@@ -164,7 +164,7 @@ export const raftMutations: readonly Mutation[] = [
       'etcd [#7331](https://github.com/etcd-io/etcd/issues/7331), ReadIndex may read a stale value; [Jepsen: Redis-Raft](https://jepsen.io/analyses/redis-raft-1b3fbf6): stale reads of a new leader',
     file: 'lib/store/raft/core.ts',
     replace: [['    return this.log.termAt(this.log.commit) === this.term', '    return this.log.commit >= 0']],
-    habitat: 'coups',
+    workload: 'raftLeaderFailures',
     caught: { seeds: 23, of: 300 },
     seedsMax: 150,
     caughtBy: ['Linearizable reads: a read sees what was acknowledged before it']

@@ -8,7 +8,7 @@ export const storeMutations: readonly Mutation[] = [
     modelledOn: '[Jepsen: etcd and Consul](https://aphyr.com/posts/316-call-me-maybe-etcd-and-consul), reads were not linearizable',
     file: 'lib/store/member/kv/key-value-service.ts',
     replace: [['if (query.serializable === true && reads.hasCaughtUp) return', "if (query.key !== '') return"]],
-    habitat: 'store',
+    workload: 'store',
     caught: { seeds: 12, of: 20 },
     seedsMax: 19,
     caughtBy: [
@@ -24,7 +24,7 @@ export const storeMutations: readonly Mutation[] = [
     replace: [
       ['    if (batch.index > appliedIndex) waiting.push(batch)', '    if (batch.index > appliedIndex + readsMax) waiting.push(batch)']
     ],
-    habitat: 'store',
+    workload: 'store',
     caught: { seeds: 1, of: 20 },
     seedsMax: 200,
     caughtBy: ['an answer is at least as new as every answer given before it was asked']
@@ -34,9 +34,12 @@ export const storeMutations: readonly Mutation[] = [
     modelledOn: 'etcd [#14143](https://github.com/etcd-io/etcd/issues/14143), committed writes lost with data that was not synced',
     file: 'lib/store/raft/raft.ts',
     replace: [
-      ['mustSync = voteChanged || entries.length > 0 || core.installing !== null', 'mustSync = voteChanged || core.installing !== null']
+      [
+        'mustSync = voteChanged || entries.length > 0 || core.pendingSnapshot !== null',
+        'mustSync = voteChanged || core.pendingSnapshot !== null'
+      ]
     ],
-    habitat: 'outages',
+    workload: 'largeWritePowerLoss',
     caught: { seeds: 20, of: 20 },
     seedsMax: 10,
     caughtBy: [
@@ -55,7 +58,7 @@ export const storeMutations: readonly Mutation[] = [
         '      outbox.send(ctx, ready.messagesAfterSave)\n      log.saveReady(ctx, ready)\n'
       ]
     ],
-    habitat: 'outages',
+    workload: 'largeWritePowerLoss',
     caught: { seeds: 6, of: 20 },
     seedsMax: 20,
     caughtBy: ['no member fails by a fault of its own', 'once all faults have ended, every member takes writes again within the bound']
@@ -71,7 +74,7 @@ export const storeMutations: readonly Mutation[] = [
         'raft.snapshotMeta(Math.max(raft.status().firstIndex - 1, stateMachine.appliedIndex - 1))'
       ]
     ],
-    habitat: 'disks',
+    workload: 'snapshotPowerLoss',
     caught: { seeds: 17, of: 20 },
     seedsMax: 12,
     caughtBy: [
@@ -90,7 +93,7 @@ export const storeMutations: readonly Mutation[] = [
         '  let outcome = yield* send(leader as MemberRef)\n  if (!outcome.ok && !outcome.error.definite) outcome = yield* send(leader as MemberRef)\n'
       ]
     ],
-    habitat: 'store',
+    workload: 'store',
     caught: { seeds: 5, of: 20 },
     seedsMax: 34,
     caughtBy: ['what is refused definitely takes no effect, ever', 'a write takes effect at most once']
@@ -99,8 +102,8 @@ export const storeMutations: readonly Mutation[] = [
     name: 'the store reports an indeterminate write as a definite failure',
     modelledOn: '[Jepsen: jetcd 0.8.2](https://jepsen.io/analyses/jetcd-0.8.2): a transaction appeared to fail and took effect',
     file: 'lib/store/member/consensus/proposals.ts',
-    replace: [["doubt('leader lost',", "refuse('leader lost',"]],
-    habitat: 'store',
+    replace: [["failIndefinitely('leader lost',", "reject('leader lost',"]],
+    workload: 'store',
     caught: { seeds: 5, of: 20 },
     seedsMax: 29,
     caughtBy: ['what is refused definitely takes no effect, ever']

@@ -10,7 +10,7 @@ export const watchMutations: readonly Mutation[] = [
     replace: [
       ['startRevision === 0 ? this.#revision + 1 : startRevision\n', 'startRevision === 0 ? this.#revision + 1 : startRevision + 1\n']
     ],
-    habitat: 'store',
+    workload: 'store',
     caught: { seeds: 20, of: 20 },
     seedsMax: 10,
     caughtBy: [
@@ -23,7 +23,7 @@ export const watchMutations: readonly Mutation[] = [
     modelledOn: 'etcd [#17529](https://github.com/etcd-io/etcd/issues/17529), watch events lost while a stream was starved',
     file: 'lib/store/member/kv/watches.ts',
     replace: [['this.#hub.pause(id, events[0]?.kv.modRevision)', 'this.#hub.pause(id)']],
-    habitat: 'store',
+    workload: 'store',
     caught: { seeds: 2, of: 20 },
     seedsMax: 100,
     caughtBy: ['reliable: a watch that sees an event has seen every event of its range between it and the one before']
@@ -33,7 +33,7 @@ export const watchMutations: readonly Mutation[] = [
     modelledOn: 'etcd [#17247](https://github.com/etcd-io/etcd/issues/17247), a watch event twice',
     file: 'lib/store/member/kv/watches.ts',
     replace: [['this.#hub.pause(id, events[0]?.kv.modRevision)', 'this.#hub.pause(id, Math.max(1, (events[0]?.kv.modRevision ?? 1) - 1))']],
-    habitat: 'store',
+    workload: 'store',
     caught: { seeds: 2, of: 20 },
     seedsMax: 100,
     caughtBy: ['unique: a watch sees an event once']
@@ -43,7 +43,7 @@ export const watchMutations: readonly Mutation[] = [
     modelledOn: 'etcd [#15271](https://github.com/etcd-io/etcd/issues/15271), a watch travelled back in time after a partition',
     file: 'lib/store/mvcc/watch-hub.ts',
     replace: [['    const next = this.#revision + 1\n    assert(store', '    const next = this.#revision\n    assert(store']],
-    habitat: 'disks',
+    workload: 'snapshotPowerLoss',
     caught: { seeds: 15, of: 20 },
     seedsMax: 16,
     caughtBy: [
@@ -61,7 +61,7 @@ export const watchMutations: readonly Mutation[] = [
         '      if (watcher.synced) watcher.nextRevision = Math.max(next, store.revision + 1)\n'
       ]
     ],
-    habitat: 'disks',
+    workload: 'snapshotPowerLoss',
     caught: { seeds: 13, of: 20 },
     seedsMax: 17,
     caughtBy: [
@@ -76,11 +76,11 @@ export const watchMutations: readonly Mutation[] = [
     replace: [
       ['deliveryEventsMax: 1000,', 'deliveryEventsMax: 5,'],
       [
-        "taken.push({ type: 'events', ids, events, revision: nextRevision - 1 })",
-        "taken.push({ type: 'events', ids, events, revision: this.#revision })"
+        "deliveries.push({ type: 'events', ids, events, revision: nextRevision - 1 })",
+        "deliveries.push({ type: 'events', ids, events, revision: this.#revision })"
       ]
     ],
-    habitat: 'store',
+    workload: 'store',
     caught: { seeds: 13, of: 20 },
     seedsMax: 15,
     caughtBy: ['bookmarkable: once a watch tells a revision, everything up to it has been sent']
@@ -96,7 +96,7 @@ export const watchMutations: readonly Mutation[] = [
         'events.length >= this.#limits.deliveryEventsMax)'
       ]
     ],
-    habitat: 'store',
+    workload: 'store',
     caught: { seeds: 11, of: 20 },
     seedsMax: 19,
     caughtBy: ['atomic: a watch sees all events of a revision together', 'unique: a watch sees an event once']
@@ -111,7 +111,7 @@ export const watchMutations: readonly Mutation[] = [
         '      else if (watcher.nextRevision > next) watcher.synced = true\n'
       ]
     ],
-    habitat: 'store',
+    workload: 'store',
     caught: { seeds: 12, of: 20 },
     seedsMax: 13,
     caughtBy: ['resumable: a watch from a revision on sees every event of its range from there on, and nothing before it']
