@@ -80,12 +80,12 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, ApiserverState, Ser
     // The server's flows send these messages to their own actor, to wait for the watch cache, a queue or another flow.
     fresh(ctx, { server }) {
       const reply = ctx.defer()
-      server.feed.awaitFresh(reply)
+      server.reflector.awaitFresh(reply)
       return reply
     },
     reach(ctx, { server }, { revision }) {
       const reply = ctx.defer()
-      server.feed.awaitRevision(revision, reply)
+      server.reflector.awaitRevision(revision, reply)
       return reply
     },
     seat(ctx, { server }, { id }) {
@@ -124,7 +124,7 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, ApiserverState, Ser
         : reject('forbidden', 'only the root machine may ask')
   },
   settled(_ctx, { server }) {
-    server.feed.endBatch()
+    server.reflector.endBatch()
     server.components.flowControl.slices.endBatch()
     server.recorder?.send()
   },

@@ -146,7 +146,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
     const hasMoreToShrink = member.stateMachine.shrink()
     // Serving a read can queue a command, as the renewal of a lease does.
     const hasMoreCommands = member.proposals.hasQueued && !member.diskMonitor.isRefilling
-    if (hasMoreEvents || hasMoreToShrink || hasMoreCommands) ctx.timer('again', 'real', 0)
+    if (hasMoreEvents || hasMoreToShrink || hasMoreCommands) ctx.timer('continueBatch', 'real', 0)
 
     member.status.publishIndexes(ctx)
     member.diskMonitor.refillIfDue(ctx)
@@ -168,10 +168,10 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
       member.lessor.expireAndCheckpoint(ctx)
       member.placement.retry(ctx)
     },
-    again: () => undefined, // The runtime calls `settled` after this turn.
-    hint: (ctx, { member }) => member?.elections.campaignIfLeaderless(ctx),
-    news: (ctx, { member }) => member?.outbox.sendDueNotifications(ctx),
-    rested: (ctx, { member }) => member?.watches.resumeThrottled(ctx),
+    continueBatch: () => undefined, // The runtime calls `settled` after this turn.
+    earlyCampaign: (ctx, { member }) => member?.elections.campaignIfLeaderless(ctx),
+    commitNotifications: (ctx, { member }) => member?.outbox.sendDueNotifications(ctx),
+    resumeWatches: (ctx, { member }) => member?.watches.resumeThrottled(ctx),
     compact(ctx, { config, member }) {
       schedulePeriodic(ctx, config, 'compact')
       member?.compactor.compactOld()

@@ -54,7 +54,7 @@ type WatchHandlerContext = HandlerContext<ServerProtocol, ServerTimer, ReturnTyp
 
 export class ApiServer {
   readonly components: ApiServerComponents
-  readonly feed: CacheReflector
+  readonly reflector: CacheReflector
   readonly broadcast = new WatchBroadcaster()
   readonly recorder: RequestRecorder | undefined
   readonly #ctx: ServerContext
@@ -97,7 +97,7 @@ export class ApiServer {
         return ctx.clusterMs
       }
     }
-    this.feed = new CacheReflector(cache, store, {
+    this.reflector = new CacheReflector(cache, store, {
       get nowMs() {
         return ctx.nowMs
       },
@@ -115,13 +115,13 @@ export class ApiServer {
       }
     })
     this.recorder = options.history === undefined ? undefined : new RequestRecorder(ctx, this.#loaded, options.history)
-    const { feed, broadcast, recorder } = this
-    this.#chain = new FilterChain({ ...this.components, feed, broadcast, recorder, watches: this.#watches, loaded: this.#loaded })
+    const { reflector, broadcast, recorder } = this
+    this.#chain = new FilterChain({ ...this.components, reflector, broadcast, recorder, watches: this.#watches, loaded: this.#loaded })
   }
 
   start(): void {
-    this.feed.start()
-    this.components.storage.transformer.start(() => this.feed.requestReload())
+    this.reflector.start()
+    this.components.storage.transformer.start(() => this.reflector.requestReload())
     watchSettingsFiles(this.components.storage, this.components.authenticator, this.components.settings)
     this.#ctx.timer('bookmarks', 'real', bookmarkEveryMs)
   }

@@ -5,10 +5,10 @@ import type { StoreMemberProtocol } from './protocol.js'
 
 export type MemberTimer =
   | 'wake' // A Raft tick or a lease is due.
-  | 'again' // The last batch left work for another turn.
-  | 'hint' // The leader was reported dead, and this member may campaign early.
-  | 'news' // Delayed commit notifications are due.
-  | 'rested' // Throttled watches may receive events again.
+  | 'continueBatch' // The last batch left work for another turn.
+  | 'earlyCampaign' // The leader was reported dead, and this member may campaign early.
+  | 'commitNotifications' // Delayed commit notifications are due.
+  | 'resumeWatches' // Throttled watches may receive events again.
   | PeriodicTimer
 
 /** The timers for compaction, for the progress notifications of watches, and for the corruption check. */

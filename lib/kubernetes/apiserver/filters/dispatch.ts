@@ -23,7 +23,7 @@ import { type StreamDependencies, stream } from './streams.js'
 export interface DispatchDependencies extends RoutingDependencies, StreamDependencies {
   readonly paths: NonResourceContext
   readonly keyedQueue: KeyedQueue
-  readonly feed: CacheReflector
+  readonly reflector: CacheReflector
 }
 
 type Serve = (exchange: Exchange) => Flow<RequestResult | undefined>
@@ -71,7 +71,7 @@ function serveUnstored(
   if (virtual === undefined) {
     const { method, accept, headers } = incoming
     const request = { method, path: target.path, query: target.query, accept, headers }
-    return serveNonResourcePath(deps.paths, request, deps.feed.ready && deps.loaded.isBootstrapped)
+    return serveNonResourcePath(deps.paths, request, deps.reflector.ready && deps.loaded.isBootstrapped)
   }
   function* loopback(url: string): Flow<HttpReply> {
     return ((yield* serve(new Exchange({ by: 'loopback', from: deps.ctx.self }, { ...incoming, url }))) as RequestResult).reply

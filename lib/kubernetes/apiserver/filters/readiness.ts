@@ -26,24 +26,24 @@ const pollsMax = 300
 export function readiness({
   ctx,
   gates,
-  feed,
+  reflector,
   loaded
 }: {
   ctx: ServerContext
   gates: Gates
-  feed: CacheReflector
+  reflector: CacheReflector
   loaded: StartupState
 }): Filter {
   function* wait({ path, client, headers }: HttpRequest): Flow<void> {
     const needsRoles = /^\/apis?\//.test(path) && client?.organizations.includes(mastersGroup) !== true
-    if (!feed.ready && needsRoles) yield* ask(ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
+    if (!reflector.ready && needsRoles) yield* ask(ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
     // Only requests for RBAC resources wait until the default roles of a new cluster are written.
     for (let tries = 0; !loaded.hasRoles && tries < pollsMax && path.startsWith(rolesPath); tries++) yield* sleep('real', pollIntervalMs)
     if (mentionsProtobuf(headers)) loaded.protobuf ??= yield* loadProtobuf(ctx, gates)
   }
   return {
     before({ origin, incoming }) {
-      const isReady = feed.ready && loaded.hasRoles && (loaded.protobuf !== undefined || !mentionsProtobuf(incoming.headers))
+      const isReady = reflector.ready && loaded.hasRoles && (loaded.protobuf !== undefined || !mentionsProtobuf(incoming.headers))
       if (!isReady && origin.by === 'http') return wait(origin.request)
     }
   }

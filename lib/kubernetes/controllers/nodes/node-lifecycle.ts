@@ -203,7 +203,7 @@ class NodeLifecycleController {
 
   *#syncTaints(node: Node): Flow<boolean> {
     const { ctx, client } = this.#scope
-    const taints = planNodeTaints(node, this.#mayEvict(node), ctx.clusterMs)
+    const taints = planNodeTaints(node, this.#acquireEvictionPermit(node), ctx.clusterMs)
     if (semanticEqual(taints, node.spec?.taints)) return true
     const { uid, resourceVersion, name } = node.metadata
     const patch = { metadata: { uid, resourceVersion }, spec: { taints } }
@@ -218,7 +218,7 @@ class NodeLifecycleController {
    * Returns whether the node should have a NoExecute taint. An unready node keeps an existing taint unless every zone
    * is down. Adding a taint consumes a token from the zone's rate limiter.
    */
-  #mayEvict(node: Node): boolean {
+  #acquireEvictionPermit(node: Node): boolean {
     if (readyStatus(node) === 'True' || this.#allZonesDown) return false
     const taints = (node.spec?.taints ?? []).filter(({ effect }) => effect === 'NoExecute')
     if (taints.some(({ key }) => key === notReadyTaint || key === unreachableTaint)) return true

@@ -23,7 +23,7 @@ const isCommitNotification = (message: Message): boolean => message.type === 'he
 export class CommitNotifications {
   /** The newest unsent notification for each follower, and its deadline. */
   readonly #held = new Map<string, { readonly message: Message; readonly dueMs: number }>()
-  /** The time at which the `news` timer fires, or Infinity if it is not set. */
+  /** The time at which the `commitNotifications` timer fires, or Infinity if it is not set. */
   #timerMs = Number.POSITIVE_INFINITY
   #delayMs = notificationDelayMs
 
@@ -44,7 +44,7 @@ export class CommitNotifications {
     const dueMs = Math.min(ctx.nowMs + this.#delayMs, held.get(message.to)?.dueMs ?? Number.POSITIVE_INFINITY)
     held.set(message.to, { message, dueMs })
     if (dueMs >= this.#timerMs) return true
-    ctx.timer('news', 'real', this.#delayMs)
+    ctx.timer('commitNotifications', 'real', this.#delayMs)
     this.#timerMs = dueMs
     return true
   }
@@ -71,7 +71,7 @@ export class CommitNotifications {
       }
     }
     this.#timerMs = ctx.nowMs + nextDelayMs
-    if (this.#held.size > 0) ctx.timer('news', 'real', nextDelayMs)
+    if (this.#held.size > 0) ctx.timer('commitNotifications', 'real', nextDelayMs)
     return due
   }
 

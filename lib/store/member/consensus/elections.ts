@@ -80,10 +80,10 @@ export class Elections {
   #scheduleCampaign(ctx: MemberContext): void {
     const delayMs = ctx.random() * campaignJitterMsMax
     this.#earlyCampaignMs = ctx.nowMs + delayMs
-    ctx.timer('hint', 'real', delayMs)
+    ctx.timer('earlyCampaign', 'real', delayMs)
   }
 
-  /** Starts the scheduled campaign when the `hint` timer fires, unless another member has won in the meantime. */
+  /** Starts the scheduled campaign when the `earlyCampaign` timer fires, unless another member has won in the meantime. */
   campaignIfLeaderless(ctx: ReadonlyContext): void {
     this.#earlyCampaignMs = Number.POSITIVE_INFINITY
     if (this.#deps.raft.leader === null) this.campaign(ctx)

@@ -108,7 +108,7 @@ export class Watches {
         this.#hub.resume(watch.id)
       }
     }
-    if (this.#throttled.size > 0) ctx.timer('rested', 'real', nextMs - ctx.nowMs)
+    if (this.#throttled.size > 0) ctx.timer('resumeWatches', 'real', nextMs - ctx.nowMs)
   }
 
   handleSinkEvent(sink: Sink<unknown>, event: 'credit' | 'closed'): void {
@@ -138,7 +138,7 @@ export class Watches {
   }
 
   #throttle(ctx: MemberContext, watch: Watch): void {
-    if (this.#throttled.size === 0) ctx.timer('rested', 'real', watch.throttleMs)
+    if (this.#throttled.size === 0) ctx.timer('resumeWatches', 'real', watch.throttleMs)
     this.#throttled.set(watch, ctx.nowMs + watch.throttleMs)
     this.#hub.pause(watch.id)
   }

@@ -162,7 +162,7 @@ t.test('keys can be rotated, and an object is readable again when its missing ke
   const key = '/registry/secrets/default/a'
   const reloadCache = async (): Promise<void> => {
     const logCount = cluster.host.logged.length
-    cluster.servers[0]?.feed.requestReload()
+    cluster.servers[0]?.reflector.requestReload()
     await cluster.until('the watch cache is reloaded', () =>
       cluster.host.logged.slice(logCount).some(({ event }) => event.includes('loaded anew'))
     )
