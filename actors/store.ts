@@ -86,6 +86,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
         else member.inbox.deliver(message)
       }
     },
+    // The playground sends this to force an election. The real election timeout runs on the `wake` timer.
     timeOut: (ctx, { member }) => member?.elections.campaign(ctx),
     leads: (_ctx, { member }, { term }) => ({ leads: member?.raft.isLeader === true && member.raft.term === term }),
     currentTerm(_ctx, { member, hasLostData }) {

@@ -89,7 +89,7 @@ const leaderLeaseShare = 0.75
 
 export const tickMsOf = (config: MemberConfig): number => config.tickMs ?? tickMsDefault
 
-/** Returns the election timeout with the largest jitter. */
+/** Returns an upper bound of the election timeout, including its jitter. */
 export function electionTimeoutMsOf(config: MemberConfig): number {
   const { electionTicks, electionJitterTicks } = { ...raftDefaults, ...config.raft }
   return (electionTicks + electionJitterTicks) * tickMsOf(config)

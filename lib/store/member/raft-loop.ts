@@ -51,7 +51,7 @@ export class RaftLoop {
       if (ready.snapshot !== null) applier.installSnapshot(ctx, ready.snapshot)
       for (const entry of ready.committed) applier.applyEntry(ctx, entry, proposals.respond)
       reads.handleReady(ctx, ready)
-      raft.saved()
+      raft.saved() // The save is only recorded so far, but every effect that follows from it waits for the sync.
     }
     log.endBatch()
     // 5. Reads are served once their index is applied. Writes that wait at a deposed leader fail as indeterminate.

@@ -34,7 +34,7 @@ export function idleElectionTicks({ timeoutTicks, electionElapsed, earlyElection
 
 /**
  * Called when the link to the leader is lost. Other members may still reach the leader, so this only ends our lease and
- * schedules an early pre-vote.
+ * schedules an early pre-vote. With lease reads it does nothing, because the leader may still rely on our lease.
  */
 export function scheduleEarlyElection(core: RaftCore): void {
   if (core.role !== 'follower' || core.settings.leaseReads !== undefined) return
@@ -128,6 +128,7 @@ function recordVote(core: RaftCore, from: string, granted: boolean): void {
     if (core.savedTerm === core.term && core.savedVote === core.id) core.becomeLeader()
     return
   }
+  // The pre-vote is won, so the real election starts. `handleOwnVoteSaved` counts our own vote.
   core.becomeCandidate()
   requestVotes(core, 'vote', core.term)
 }

@@ -174,6 +174,7 @@ export function flush(core: RaftCore): void {
   for (const id of core.peers) {
     const progress = core.progress.get(id) as Progress
     while (canSend(core, progress)) sendAppend(core, progress)
+    // A heartbeat of round 0 only announces the commit index.
     if (needsRound || needsCommitUpdate(core, progress)) sendHeartbeat(core, progress, needsRound ? core.reads.round : 0)
   }
   if (needsRound) confirmReads(core)

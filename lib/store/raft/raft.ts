@@ -220,8 +220,8 @@ export class Raft {
   }
 
   /**
-   * Starts an election immediately, if this member can campaign. This is for tests and operators. Normally the election
-   * timer does it.
+   * Starts an election immediately, if this member can campaign. The store member calls this at startup and after the
+   * leader is reported dead, instead of waiting for the election timeout.
    */
   campaign(): void {
     if (canCampaign(this.#core)) campaign(this.#core)

@@ -3,8 +3,8 @@
 // An acknowledged write is in the store, no write is applied twice, and a conflict is returned with the state that
 // caused it. If the outcome of a write cannot be determined, the request times out, as it does upstream.
 //
-// A create is never resent, because its precondition (the key does not exist) becomes true again after a delete. If its
-// response is lost, we read the key to find out whether the object was created.
+// A create is never resent after an unknown outcome, because its precondition (the key does not exist) becomes true
+// again after a delete. Instead, we read the key to find out whether the object was created.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { equalBytes } from '../../../runtime/std/index.js'

@@ -1,5 +1,5 @@
 // The node lifecycle controller detects nodes that have stopped sending heartbeats. It updates their conditions and
-// taints, and marks their pods as not ready.
+// taints, and marks their pods as not ready. It also starts the taint eviction, node IPAM and TTL controllers.
 //
 // NoExecute taints evict pods, so they are applied to a limited number of nodes per second in each zone. None are
 // applied while every zone is down, because the problem is then more likely the connection to the control plane
@@ -209,7 +209,7 @@ class NodeLifecycleController {
     const patch = { metadata: { uid, resourceVersion }, spec: { taints } }
     const result = yield* client.patch(resources.nodes, { name }, patch)
     const zone = this.#zones.get(zoneOf(node))
-    // Give the zone its token back after a failed write, so that the retry can use it.
+    // After a failed write the zone gets a token, so that the retry does not wait for the rate limiter.
     if (!result.ok && zone !== undefined && taints.some(({ effect }) => effect === 'NoExecute')) zone.tokens = 1
     return result.ok || result.error.reason === 'NotFound'
   }

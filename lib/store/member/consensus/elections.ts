@@ -61,6 +61,7 @@ export class Elections {
     ticker.catchUp(ctx.nowMs)
     raft.peerDown(peer)
     if (!wasLeader) return
+    // Clusters normally use lease reads. Raft then schedules no early election, so only our timer starts one.
     if (config.leaseReads === true) ctx.run(this.#scheduleCampaignIfGone(ctx, peer))
     else this.#scheduleCampaign(ctx)
   }
