@@ -4,13 +4,13 @@
 // An acknowledged write is in the store. A read without a resource version sees every write that was acknowledged
 // before it. A watch delivers each change once, in order.
 //
-// The logic is in lib/kubernetes/apiserver. Start with server.ts. The protocol is in context/context.ts.
+// The logic is in lib/kubernetes/apiserver. Start with server.ts. The protocol is in context/actor-protocol.ts.
 
+import { namedFilesPort } from '../lib/io/config-and-log-files/index.js'
 import { controlPort } from '../lib/io/control/index.js'
 import { cryptoPort } from '../lib/io/crypto/index.js'
 import { httpPort } from '../lib/io/http/index.js'
 import { localGrpcPort } from '../lib/io/local-grpc/index.js'
-import { namedFilesPort } from '../lib/io/named-files/index.js'
 import { processPort } from '../lib/io/process/index.js'
 import { resourcesPort } from '../lib/io/resources/index.js'
 import { socketsPort } from '../lib/io/sockets/index.js'
@@ -25,7 +25,7 @@ import {
   type ServerTimer,
   type ServiceRanges
 } from '../lib/kubernetes/apiserver/index.js'
-import { type GateConfig, gatesOf } from '../lib/kubernetes/gates/index.js'
+import { type GateConfig, gatesOf } from '../lib/kubernetes/feature-gates/index.js'
 import { kindsForGates } from '../lib/kubernetes/kinds/index.js'
 import { type Actor, machineOf, type Ref, reject } from '../lib/runtime/actor/index.js'
 import type { SupervisorProtocol } from './supervisor.js'

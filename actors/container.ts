@@ -3,8 +3,8 @@
 //
 // The logic is in lib/containers/stand-in/container.ts.
 
-import { type ModuleOwner, modulePort } from '../lib/containers/module/index.js'
-import { type ProgramOwner, programPort } from '../lib/containers/program/index.js'
+import { type ProgramOwner, programPort } from '../lib/containers/host-program/index.js'
+import { type ModuleOwner, modulePort } from '../lib/containers/js-module/index.js'
 import { podDiskPort } from '../lib/containers/runtime/index.js'
 import { type ShellOwner, shellPort } from '../lib/containers/shell/index.js'
 import {

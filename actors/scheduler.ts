@@ -7,7 +7,7 @@
 
 import { socketsPort } from '../lib/io/sockets/index.js'
 import { ApiClient, type ApiRef, electionIdentityOf, LeaderElector } from '../lib/kubernetes/client/index.js'
-import { type GateConfig, gatesOf } from '../lib/kubernetes/gates/index.js'
+import { type GateConfig, gatesOf } from '../lib/kubernetes/feature-gates/index.js'
 import {
   createExtenders,
   type ElectionSettings,

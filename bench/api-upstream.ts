@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { measureRequests, measureWatchFanOut, watchPathOf } from './api.js'
 import { warmUp, withCluster } from './cluster-process.js'
 import { credentialsOf, HttpLoad, type HttpResponse, requireSuccess } from './http-load.js'
-import { configMap, createNamespace } from './load-objects.js'
+import { configMap, createNamespace } from './sample-config-maps.js'
 import { type Measurement, measureInRounds, type Scenario } from './scenario.js'
 import { hasUpstream, withUpstream } from './upstream-control-plane.js'
 

@@ -9,7 +9,7 @@ import { ensurePki } from '../lib/cluster/index.js'
 import { withCluster } from './cluster-process.js'
 import type { BaselineServerSetup } from './http-baseline-server.js'
 import { credentialsOf, HttpLoad, type HttpResponse, type LoadResult } from './http-load.js'
-import { configMap, createNamespace } from './load-objects.js'
+import { configMap, createNamespace } from './sample-config-maps.js'
 import type { Measurement, Scenario } from './scenario.js'
 
 const inFlight = 32

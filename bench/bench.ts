@@ -10,39 +10,39 @@ import { printResults } from './report.js'
 import { compareWithTargets, type Scenario } from './scenario.js'
 
 const scenarios: Readonly<Record<string, () => Promise<Scenario>>> = {
-  start: async () => (await import('./start.js')).start,
-  nodes: async () => (await import('./nodes.js')).nodes,
+  start: async () => (await import('./startup-time.js')).start,
+  nodes: async () => (await import('./thousand-nodes.js')).nodes,
   envtest: async () => (await import('./envtest.js')).envtest,
-  containers: async () => (await import('./containers.js')).containers,
+  containers: async () => (await import('./runc-versus-containerd.js')).containers,
   'slow-link': async () => (await import('./slow-link.js')).slowLink,
   rollout: async () => (await import('./rollout.js')).rollout,
   decisions: async () => (await import('./scheduler-decisions.js')).decisions,
-  binding: async () => (await import('./binding.js')).binding,
-  idle: async () => (await import('./idle.js')).idle,
+  binding: async () => (await import('./pod-binding-rate.js')).binding,
+  idle: async () => (await import('./idle-cluster-usage.js')).idle,
   'controller-threads': async () => (await import('./controller-threads.js')).controllerThreads,
-  week: async () => (await import('./week.js')).week,
-  kills: async () => (await import('./kills.js')).kills,
+  week: async () => (await import('./week-long-soak.js')).week,
+  kills: async () => (await import('./memory-after-kills.js')).kills,
   definitions: async () => (await import('./crd-install.js')).definitions,
   simulator: async () => (await import('./simulator.js')).simulator,
   search: async () => (await import('./bug-search.js')).search,
-  check: async () => (await import('./check.js')).check,
-  explore: async () => (await import('./explore.js')).explore,
+  check: async () => (await import('./history-checker-speed.js')).check,
+  explore: async () => (await import('./explore-overhead.js')).explore,
   store: async () => (await import('./store.js')).store,
   'store-size': async () => (await import('./store-size.js')).storeSize,
   'full-store': async () => (await import('./full-store.js')).fullStore,
-  trace: async () => (await import('./trace.js')).trace,
+  trace: async () => (await import('./tracing-overhead.js')).trace,
   api: async () => (await import('./api.js')).api,
   'api-upstream': async () => (await import('./api-upstream.js')).apiUpstream,
-  checkout: async () => (await import('./checkout.js')).checkout,
-  versions: async () => (await import('./checkout.js')).versions,
+  checkout: async () => (await import('./compare-checkouts.js')).checkout,
+  versions: async () => (await import('./compare-checkouts.js')).versions,
   failover: async () => (await import('./failover.js')).failover,
   outages: async () => (await import('./outages/outages.js')).outages,
-  machines: async () => (await import('./machines.js')).machines,
-  elections: async () => (await import('./elections.js')).elections,
-  starvation: async () => (await import('./starvation.js')).starvation
+  machines: async () => (await import('./multi-machine-cluster.js')).machines,
+  elections: async () => (await import('./elections-under-load.js')).elections,
+  starvation: async () => (await import('./cpu-starvation.js')).starvation
 }
 /** The wire benchmark is a separate program that measures its own baseline and prints its own report. */
-const wireScript = fileURLToPath(new URL('./wire.js', import.meta.url))
+const wireScript = fileURLToPath(new URL('./cross-thread-messages.js', import.meta.url))
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,

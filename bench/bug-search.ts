@@ -14,7 +14,7 @@ import { guidedRunsPerSeedDefault, guidedSearch, seedPoolUrl, stagedRunner, syst
 import { type LoadedSystem, loadSystem } from '../lib/user-actors/index.js'
 import { compile, importCompiled } from '../lib/user-actors/node/index.js'
 import { computeSearchBounds } from '../lib/user-actors/search/index.js'
-import { median } from './measure.js'
+import { median } from './measurement-rounds.js'
 import { bugs } from './protocols/index.js'
 import type { Measurement, Scenario } from './scenario.js'
 

@@ -11,7 +11,7 @@ import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { ensurePki, freePort } from '../lib/cluster/index.js'
-import { median } from './measure.js'
+import { median } from './measurement-rounds.js'
 import { residentBytes } from './process-usage.js'
 import type { Measurement, Scenario } from './scenario.js'
 

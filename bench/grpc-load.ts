@@ -12,7 +12,7 @@ import {
   type ServiceClientConstructor
 } from '@grpc/grpc-js'
 import { loadSync } from '@grpc/proto-loader'
-import { quantile } from './measure.js'
+import { quantile } from './measurement-rounds.js'
 import { keyOf, watchedKeyOf, watchedRange } from './store-keys.js'
 import type { LoadPhase, PhaseRate, WatchRate } from './store-load.js'
 

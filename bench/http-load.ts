@@ -3,7 +3,7 @@
 
 import { readFileSync } from 'node:fs'
 import { type ClientHttp2Session, connect } from 'node:http2'
-import { median, quantile } from './measure.js'
+import { median, quantile } from './measurement-rounds.js'
 
 export interface Credentials {
   readonly server: string

@@ -15,10 +15,10 @@ import { readRevision, readWritesBetween, totalBytes } from './etcd-history.js'
 import { heapProbeEnv, measureHeaps } from './heap-probe-client.js'
 import { credentialsOf, HttpLoad, requireSuccess } from './http-load.js'
 import { ImitatedNode } from './imitated-node.js'
-import { deployAndWait } from './nodes.js'
 import { residentBytes, threadCpuMs } from './process-usage.js'
 import { RealEtcd } from './real-etcd.js'
 import type { BenchmarkSettings, Measurement } from './scenario.js'
+import { deployAndWait } from './thousand-nodes.js'
 
 const inFlight = 32
 const timeoutMs = 600_000

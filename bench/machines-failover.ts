@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { ControlPlane, type ControlPlaneMember, type Lab } from '../build/lab/index.js'
 import { type HttpLoad, requireSuccess } from './http-load.js'
 import { createAdminClient, readUntil } from './lab-client.js'
-import { configMap, createNamespace } from './load-objects.js'
+import { configMap, createNamespace } from './sample-config-maps.js'
 import type { Measurement } from './scenario.js'
 
 const attemptEveryMs = 50

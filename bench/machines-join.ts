@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { ControlPlane, type ControlPlaneMember, type Lab, type Machine, nodeRepository } from '../build/lab/index.js'
 import { readRevision, readWritesBetween, totalBytes } from './etcd-history.js'
 import { createAdminClient, readUntil } from './lab-client.js'
-import { median } from './measure.js'
+import { median } from './measurement-rounds.js'
 import type { Measurement } from './scenario.js'
 
 const extraMembers = 3

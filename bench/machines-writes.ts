@@ -6,9 +6,9 @@
 
 import { withCluster } from './cluster-process.js'
 import { credentialsOf, HttpLoad, type HttpResponse } from './http-load.js'
-import { configMap, createNamespace } from './load-objects.js'
-import { median, type Pair, runAlternating } from './measure.js'
+import { median, type Pair, runAlternating } from './measurement-rounds.js'
 import { RealEtcd } from './real-etcd.js'
+import { configMap, createNamespace } from './sample-config-maps.js'
 import type { Measurement } from './scenario.js'
 import { UpstreamControlPlane } from './upstream-control-plane.js'
 

@@ -1,7 +1,7 @@
 // Prints benchmark results as JSON lines and as a table, followed by a description of the machine.
 
 import * as os from 'node:os'
-import type { BenchmarkResult } from './measure.js'
+import type { BenchmarkResult } from './measurement-rounds.js'
 
 const formatNumber = (value: number | undefined): string =>
   value === undefined || Number.isNaN(value)

@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type ClusterProcess, withCluster } from './cluster-process.js'
 import { credentialsOf, HttpLoad } from './http-load.js'
-import { median } from './measure.js'
+import { median } from './measurement-rounds.js'
 import type { Scenario } from './scenario.js'
 
 const rounds = 3 // Each round uses a new cluster.

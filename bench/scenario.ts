@@ -4,7 +4,7 @@
 // most regressions. The results are printed and stored for people to review. On a busy machine, compare the CPU time
 // per operation.
 
-import { type BenchmarkResult, median, runAlternating } from './measure.js'
+import { type BenchmarkResult, median, runAlternating } from './measurement-rounds.js'
 
 export interface Measurement {
   readonly name: string

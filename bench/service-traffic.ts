@@ -3,7 +3,7 @@
 
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import { kubectlPath } from '../build/kubectl-layer.js'
+import { kubectlPath } from '../build/kubectl-helm-binaries.js'
 import { type Measurement, measureInRounds, type PerformanceTarget } from './scenario.js'
 
 const rounds = 25

@@ -11,7 +11,7 @@ import {
   type WorkloadName,
   workloads
 } from '../lib/workloads/index.js'
-import { median } from './measure.js'
+import { median } from './measurement-rounds.js'
 import type { Measurement, Scenario } from './scenario.js'
 
 const rounds = 7 // Each round has its own seed, because seeds generate different work.

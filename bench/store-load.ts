@@ -7,7 +7,7 @@
 import { type Actor, type AnyActor, ask, type Context, type Flow, type Outcome, open, type Ref, sleep } from '../lib/runtime/actor/index.js'
 import type { StoreMemberProtocol } from '../lib/store/member/index.js'
 import type { StoreRef } from '../lib/store/storage/index.js'
-import { quantile } from './measure.js'
+import { quantile } from './measurement-rounds.js'
 import { keyOf, watchedKeyOf, watchedRange } from './store-keys.js'
 
 export interface StoreLoadArgs {

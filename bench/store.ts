@@ -8,7 +8,7 @@
 import { Worker } from 'node:worker_threads'
 import { ClusterProcess } from './cluster-process.js'
 import { GrpcLoad } from './grpc-load.js'
-import { median } from './measure.js'
+import { median } from './measurement-rounds.js'
 import { RealEtcd } from './real-etcd.js'
 import type { Measurement, PerformanceTarget, Scenario } from './scenario.js'
 import type { LoadPhase, PhaseRate, WatchRate } from './store-load.js'

@@ -2,7 +2,7 @@
 
 import { tracePort } from '../lib/io/trace/index.js'
 import { type Actor, type AnyActor, ask, type Flow, sleep } from '../lib/runtime/actor/index.js'
-import { load as loadWire } from './wire-actors.js'
+import { load as loadWire } from './cross-thread-actors.js'
 
 export interface WatcherProtocol {
   /** Starts polling the trace, and continues until the actor exits. */

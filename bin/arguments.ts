@@ -9,10 +9,10 @@ import {
   parseBooleanSettings,
   parseVersion,
   versionVariable
-} from '../lib/kubernetes/gates/index.js'
+} from '../lib/kubernetes/feature-gates/index.js'
 import type { ProxyMode } from '../lib/kubernetes/proxy/index.js'
 import { formatDuration, parseDuration } from '../lib/runtime/std/index.js'
-import { isServiceRange, serviceRangeDescription } from './settings/service-range.js'
+import { isServiceRange, serviceRangeDescription } from './settings/service-ip-range.js'
 
 const dayMs = 86_400_000
 /** The longest delay of a timer is 2^31 ms. */

@@ -4,7 +4,7 @@
 import { Cluster, ClusterStopped } from '../lib/cluster/index.js'
 import { connectToOuterProcess, isInnerProcess } from '../lib/cluster/namespaces/index.js'
 import type { StartOptions, StartupReport } from '../lib/testing/index.js'
-import { readStartOptions } from './commands/up/start-options.js'
+import { readStartOptions } from './commands/up/start-cluster-options.js'
 import { describeError } from './output.js'
 
 const sendToParent = (message: StartupReport): void => void process.stdout.write(`${JSON.stringify(message)}\n`)

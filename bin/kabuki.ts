@@ -113,7 +113,7 @@ clockCommand
 clockCommand
   .command('go-flag')
   .description('print the flag that makes a Go program or test follow the cluster’s clock: go build "$(npx kabuki clock go-flag)"')
-  .action(async () => (await import('./commands/go-flag.js')).printGoFlag())
+  .action(async () => (await import('./commands/clock-go-flag.js')).printGoFlag())
 
 program
   .command('trace')

@@ -4,8 +4,8 @@
 import { fileURLToPath } from 'node:url'
 import { bundle } from './bundle.js'
 import { writeDeclarations } from './declarations.js'
-import { buildResources } from './schemas/resources.js'
-import { removeStaleOutput } from './stale-output.js'
+import { removeStaleOutput } from './delete-stale-output.js'
+import { buildResources } from './schemas/generate-resource-files.js'
 
 const startMs = performance.now()
 removeStaleOutput(fileURLToPath(new URL('../../', import.meta.url)))

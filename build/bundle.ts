@@ -216,7 +216,7 @@ function threadEntrySource(actors: readonly string[]): string {
   const bundled = actors.map(actor => ({ actor, name: actor.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase()) }))
   return `
     import { workerData } from 'node:worker_threads'
-    import { ports } from './lib/cluster/ports.js'
+    import { ports } from './lib/cluster/io-port-adapters.js'
     import { runWorker } from './lib/runtime/threads/index.js'
     ${bundled.map(({ actor, name }) => `import { ${name} } from './actors/${actor}.js'`).join('\n')}
     const own = { ${bundled.map(({ actor, name }) => `'${actor}': ${name}`).join(', ')} }

@@ -8,7 +8,7 @@
 
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { node } from './e2e/cluster.js'
+import { node } from './e2e/cli-cluster-harness.js'
 import { hasLongTests, jobs, partOf } from './parts.js'
 
 const { values, positionals: chosen } = parseArgs({

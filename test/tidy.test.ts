@@ -9,8 +9,6 @@ import { join, resolve as resolvePath } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
 import { banned, functionLinesMax } from './tidy/layout.js'
-import { checkStrictMatchers } from './tidy/matchers.js'
-import { checkOwnKeyLookups } from './tidy/own-keys.js'
 import {
   checkActorImports,
   checkEntryPointImports,
@@ -34,6 +32,8 @@ import {
   sourceOf
 } from './tidy/rules.js'
 import { functionsOf, importsOf, tokenize } from './tidy/tokens.js'
+import { checkOwnKeyLookups } from './tidy/unsafe-key-lookup-rule.js'
+import { checkStrictMatchers } from './tidy/weak-assertion-rule.js'
 
 const root = resolvePath(process.argv[2] ?? fileURLToPath(new URL('../../', import.meta.url)))
 const topFolders = ['lib', 'actors', 'bin', 'build', 'bench', 'test', 'examples']
@@ -104,7 +104,7 @@ const rules: readonly Rule[] = [
   {
     name: 'every folder has an index file',
     check: sources => checkEntryPointsExist(sources),
-    bad: [['lib/kubernetes/proxy/rules.ts', '// rules']],
+    bad: [['lib/kubernetes/proxy/service-routing-rules.ts', '// rules']],
     good: ['lib/kubernetes/proxy/index.ts', '// entry point']
   },
   {
@@ -148,7 +148,7 @@ const rules: readonly Rule[] = [
       ['actors/store.ts', 'declare const process: any'],
       ['lib/runtime/sim/world.ts', 'declare global {\n}']
     ],
-    good: ['lib/runtime/actor/contract.ts', 'declare const accepts: unique symbol\nconst declare = 1']
+    good: ['lib/runtime/actor/actor-definition.ts', 'declare const accepts: unique symbol\nconst declare = 1']
   },
   {
     name: 'every file begins with a header comment',

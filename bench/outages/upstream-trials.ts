@@ -17,7 +17,7 @@ import {
 } from './disruptions.js'
 import { UpstreamCluster } from './upstream-cluster.js'
 
-const callerScript = fileURLToPath(new URL('./caller.js', import.meta.url))
+const callerScript = fileURLToPath(new URL('./service-caller.js', import.meta.url))
 const portsPerTrial = 1_024
 /** The glob matches a single namespace, because the client is the only pod on its node. */
 const inClientPod = ['sh', '-c', 'exec nsenter --net="$(echo /run/netns/cni-*)" "$@"', 'sh']

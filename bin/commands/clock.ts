@@ -2,7 +2,7 @@
 
 import { advanceClockInSteps, type ClockParams } from '../../lib/cluster/index.js'
 import { formatDuration } from '../../lib/runtime/std/index.js'
-import { Interruption } from '../interruption.js'
+import { Interruption } from '../interrupt-signals.js'
 import { Progress } from '../progress.js'
 import { type CommandOptions, callCluster, printResult } from './control-client.js'
 

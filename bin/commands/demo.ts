@@ -3,9 +3,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster, handleControlRequest, versionInEnvironment } from '../../lib/cluster/index.js'
 import type { Fault } from '../../lib/faults/index.js'
-import { latestVersion } from '../../lib/kubernetes/gates/index.js'
+import { latestVersion } from '../../lib/kubernetes/feature-gates/index.js'
 import { Client, type KubernetesObject } from '../../lib/testing/index.js'
-import { Interruption } from '../interruption.js'
+import { Interruption } from '../interrupt-signals.js'
 import { withNpxPrefix, write } from '../output.js'
 
 const labels = { app: 'nginx' }

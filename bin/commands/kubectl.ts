@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
 import { kabukiCommand } from '../../lib/cluster/index.js'
-import { runUserProgram } from '../user-program.js'
+import { runUserProgram } from '../run-with-kubeconfig.js'
 import { isRunning, notRunningMessage } from './control-client.js'
 
 const pingTimeoutMs = 2_000

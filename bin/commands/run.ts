@@ -5,10 +5,10 @@ import { formatCount, formatDuration } from '../../lib/runtime/std/index.js'
 import { generateFaultSchedule, type LoadedSystem, loadSystem, parseFaultsFlag } from '../../lib/user-actors/index.js'
 import { compile, importCompiled } from '../../lib/user-actors/node/index.js'
 import { runOnThreads, type ThreadsRunResult } from '../../lib/user-actors/threads/index.js'
-import { RunEventPrinter } from '../format/run-event-printer.js'
-import { violationLines } from '../format/system-failure.js'
+import { RunEventPrinter } from '../format/actor-event-printer.js'
 import { TraceFile } from '../format/trace-file.js'
-import { Interruption } from '../interruption.js'
+import { violationLines } from '../format/user-actors-failure.js'
+import { Interruption } from '../interrupt-signals.js'
 import { withNpxPrefix, write } from '../output.js'
 
 export interface RunOptions {

@@ -7,7 +7,7 @@ import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
-import { Interruption } from '../interruption.js'
+import { Interruption } from '../interrupt-signals.js'
 import { type CommandOptions, printResult } from './control-client.js'
 import { requestDashboardUrls } from './dashboard.js'
 

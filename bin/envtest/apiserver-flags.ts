@@ -2,10 +2,16 @@
 
 import * as path from 'node:path'
 import { type ClusterOptions, versionInEnvironment } from '../../lib/cluster/index.js'
-import { defaultVersion, type GateConfig, parseBooleanSettings, parseVersion, resolveGates } from '../../lib/kubernetes/gates/index.js'
-import { readOptionFile } from '../settings/file-text.js'
-import { settingFlags } from '../settings/flags.js'
-import { isServiceRange, serviceRangeDescription } from '../settings/service-range.js'
+import {
+  defaultVersion,
+  type GateConfig,
+  parseBooleanSettings,
+  parseVersion,
+  resolveGates
+} from '../../lib/kubernetes/feature-gates/index.js'
+import { readOptionFile } from '../settings/read-option-file.js'
+import { isServiceRange, serviceRangeDescription } from '../settings/service-ip-range.js'
+import { settingFlags } from '../settings/shared-apiserver-flags.js'
 import { type FlagKinds, lastValue, listValues, type ParsedFlags } from './flags.js'
 
 export const apiserverFlagKinds: FlagKinds = {

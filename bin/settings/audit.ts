@@ -3,8 +3,8 @@
 import { closeSync, mkdirSync, openSync } from 'node:fs'
 import * as path from 'node:path'
 import type { ApiserverSettings, AuditDeliveryOptions } from '../../lib/kubernetes/apiserver/index.js'
-import { invalidConfigError, readConfigFile } from './config-file.js'
 import type { FlagValues } from './flag-values.js'
+import { invalidConfigError, readConfigFile } from './parse-config-file.js'
 import { readWebhookKubeconfig } from './webhook-kubeconfig.js'
 
 type AuditSettings = NonNullable<ApiserverSettings['audit']>

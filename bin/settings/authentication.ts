@@ -2,9 +2,9 @@
 
 import * as path from 'node:path'
 import type { ApiserverSettings, IssuerSettings } from '../../lib/kubernetes/apiserver/index.js'
-import { invalidConfigError, readConfigFile } from './config-file.js'
-import { readOptionFile } from './file-text.js'
 import type { FlagValues } from './flag-values.js'
+import { invalidConfigError, readConfigFile } from './parse-config-file.js'
+import { readOptionFile } from './read-option-file.js'
 import { readWebhookKubeconfig } from './webhook-kubeconfig.js'
 
 type Settings = Pick<ApiserverSettings, 'authentication' | 'tokenWebhook' | 'proxies'>

@@ -1,8 +1,8 @@
 // Reads kube-apiserver's authorization flags (kubernetes, pkg/kubeapiserver/options/authorization.go).
 
 import type { ApiserverSettings } from '../../lib/kubernetes/apiserver/index.js'
-import { invalidConfigError, readConfigFile } from './config-file.js'
 import type { FlagValues } from './flag-values.js'
+import { invalidConfigError, readConfigFile } from './parse-config-file.js'
 import { readWebhookKubeconfig } from './webhook-kubeconfig.js'
 
 type Authorizers = NonNullable<ApiserverSettings['authorizers']>

@@ -1,7 +1,7 @@
 // Reads the static tokens of `--token-auth-file users.csv`.
 
 import type { StaticToken } from '../../lib/kubernetes/apiserver/index.js'
-import { readOptionFile } from './file-text.js'
+import { readOptionFile } from './read-option-file.js'
 
 export async function readTokenFile(file: string | undefined): Promise<readonly StaticToken[]> {
   if (file === undefined) return []

@@ -2,8 +2,8 @@
 
 import * as path from 'node:path'
 import type { ConfiguredServer } from '../../lib/kubernetes/apiserver/index.js'
-import { readConfigFile } from './config-file.js'
-import { readOptionFile } from './file-text.js'
+import { readConfigFile } from './parse-config-file.js'
+import { readOptionFile } from './read-option-file.js'
 
 type Values = Readonly<Record<string, unknown>>
 

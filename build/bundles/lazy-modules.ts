@@ -13,28 +13,28 @@ import { load } from '../../actors/catalog.js'
 
 /** Maps the name of each separate file to its source module in `dist`. */
 export const lazyModules = {
-  ports: 'lib/cluster/ports.js',
+  ports: 'lib/cluster/io-port-adapters.js',
   server: 'lib/kubernetes/apiserver/index.js',
   images: 'lib/containers/images/index.js',
-  faults: 'lib/cluster/faults/driver.js',
-  objects: 'lib/cluster/objects/api-group.js',
+  faults: 'lib/cluster/faults/fault-injector-driver.js',
+  objects: 'lib/cluster/kabuki-api-objects/api-group.js',
   experiments: 'lib/cluster/control/experiments.js',
-  'first-write': 'lib/cluster/control/first-write.js',
-  followers: 'lib/cluster/control/followers.js',
-  nodes: 'lib/cluster/control/nodes.js'
+  'first-write': 'lib/cluster/control/write-recovery-time.js',
+  followers: 'lib/cluster/control/clock-follower-coordinator.js',
+  nodes: 'lib/cluster/control/add-remove-nodes.js'
 } as const
 
 /** The pattern that matches the import specifier of each of these modules. */
 const lazyImports: readonly (readonly [RegExp, keyof typeof lazyModules])[] = [
-  [/^\.\/ports\.js$/, 'ports'],
+  [/^\.\/io-port-adapters\.js$/, 'ports'],
   [/\/apiserver\/index\.js$/, 'server'],
   [/\/containers\/images\/index\.js$/, 'images'],
-  [/\/faults\/driver\.js$/, 'faults'],
-  [/\/objects\/api-group\.js$/, 'objects'],
+  [/\/faults\/fault-injector-driver\.js$/, 'faults'],
+  [/\/kabuki-api-objects\/api-group\.js$/, 'objects'],
   [/^\.\/experiments\.js$/, 'experiments'],
-  [/^\.\/first-write\.js$/, 'first-write'],
-  [/^\.\/followers\.js$/, 'followers'],
-  [/^\.\/nodes\.js$/, 'nodes']
+  [/^\.\/write-recovery-time\.js$/, 'first-write'],
+  [/^\.\/clock-follower-coordinator\.js$/, 'followers'],
+  [/^\.\/add-remove-nodes\.js$/, 'nodes']
 ]
 
 const portLoader = /^( *'?([\w-]+)'?: .*?)async \(\) => \(await import\('[^']+'\)\)\.\w+(?:\(\))?/gm
@@ -46,13 +46,13 @@ export async function lazyModulesPlugin(actors: readonly string[]): Promise<Plug
   return {
     name: 'apart',
     setup({ onLoad, onResolve }) {
-      onLoad({ filter: /\/lib\/cluster\/ports\.js$/ }, ({ path }) => {
+      onLoad({ filter: /\/lib\/cluster\/io-port-adapters\.js$/ }, ({ path }) => {
         const text = readFileSync(path, 'utf8')
         const unmatched = /^.*await import\(.*$/m.exec(text.replace(portLoader, ''))
         if (unmatched !== null)
           throw new Error(`every thread would hold this port; write it in one line, as the others are: ${unmatched[0].trim()}`)
         const contents = text.replace(portLoader, (line: string, before: string, kind: string) =>
-          usedPorts.has(kind) ? line : `${before}async () => (await import('./ports.js')).ports['${kind}']()`
+          usedPorts.has(kind) ? line : `${before}async () => (await import('./io-port-adapters.js')).ports['${kind}']()`
         )
         return { contents }
       })

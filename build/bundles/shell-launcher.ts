@@ -1,6 +1,6 @@
 // Turns the `kabuki` command into a file that is both a shell script and JavaScript.
 //
-// Some Node options can only be set at startup (see `lib/runtime/threads/launch-settings.ts`). So the file begins with a shell
+// Some Node options can only be set at startup (see `lib/runtime/threads/process-launch-tuning.ts`). So the file begins with a shell
 // script that starts Node on the same file, where the script is a comment. `node kabuki.js` also works, but without
 // those options.
 

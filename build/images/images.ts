@@ -4,7 +4,7 @@
 import { execFileSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { kubernetesVersions } from '../../lib/kubernetes/gates/index.js'
+import { kubernetesVersions } from '../../lib/kubernetes/feature-gates/index.js'
 import { unpackDebianPackage } from '../debian-packages.js'
 
 export interface TestImage {

@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import type { Lab } from './lab.js'
 import type { Machine } from './machine.js'
-import type { LabProgram } from './program.js'
+import type { LabProgram } from './running-program-handle.js'
 
 export interface ControlPlaneMember {
   readonly machine: Machine

@@ -5,4 +5,4 @@ export { findProgramFolder, missingProgramsMessage } from './find-executables.js
 export { nodeImage, nodeRepository } from './kubeadm-node.js'
 export { Lab, rerunInOwnNetwork } from './lab.js'
 export type { CommandResult, Machine, MachineRunOptions } from './machine.js'
-export type { LabProgram } from './program.js'
+export type { LabProgram } from './running-program-handle.js'

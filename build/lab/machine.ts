@@ -14,7 +14,7 @@ import * as os from 'node:os'
 import * as path from 'node:path'
 import { quoteShellArg } from '../../lib/cluster/index.js'
 import { NamespaceHolder } from './namespace-holder.js'
-import { LabProgram } from './program.js'
+import { LabProgram } from './running-program-handle.js'
 
 export interface MachineRunOptions {
   readonly env?: NodeJS.ProcessEnv

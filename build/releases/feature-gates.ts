@@ -1,7 +1,7 @@
-// Reads the feature gates of each upstream release, and writes their history to `lib/kubernetes/gates/history.ts`.
+// Reads the feature gates of each upstream release, and writes their history to `lib/kubernetes/feature-gates/upstream-gate-history.ts`.
 
 import { parse } from 'yaml'
-import { type KubernetesVersion, minorOf } from '../../lib/kubernetes/gates/index.js'
+import { type KubernetesVersion, minorOf } from '../../lib/kubernetes/feature-gates/index.js'
 import { readSource } from './upstream-source.js'
 
 const featuresFile = 'k8s.io/kubernetes/pkg/features/kube_features.go'

@@ -5,7 +5,7 @@
 
 import { writeFileSync } from 'node:fs'
 import { parse } from 'yaml'
-import { type KubernetesVersion, kubernetesVersions, parseVersion } from '../../lib/kubernetes/gates/index.js'
+import { type KubernetesVersion, kubernetesVersions, parseVersion } from '../../lib/kubernetes/feature-gates/index.js'
 import type { ClusterRole } from '../../lib/kubernetes/kinds/index.js'
 import { apiTableFile, formatApiTable, formatAttributes, typeName } from '../schemas/api-table.js'
 import { metaModels, namedKinds } from '../schemas/served-kinds.js'
@@ -17,7 +17,7 @@ const selectedVersion = parseVersion(process.argv[2] ?? 'latest')
 const roots = [...namedKinds.flatMap(({ schemaName }) => [schemaName, `${schemaName}List`]), ...metaModels].map(typeName)
 const gates = new Map(kubernetesVersions.map(version => [version, readGates(version)]))
 const types = new Map(kubernetesVersions.map(version => [version, readTypes(version, roots)]))
-writeFileSync(new URL('../../../lib/kubernetes/gates/history.ts', import.meta.url), historySource(gates))
+writeFileSync(new URL('../../../lib/kubernetes/feature-gates/upstream-gate-history.ts', import.meta.url), historySource(gates))
 writeFileSync(apiTableFile, formatApiTable(types))
 
 const readKubernetesFile = (version: KubernetesVersion, path: string): string => readSource(version, `k8s.io/kubernetes/${path}`)

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { KubernetesVersion } from '../../lib/kubernetes/gates/index.js'
+import type { KubernetesVersion } from '../../lib/kubernetes/feature-gates/index.js'
 
 /** The patch release that we read for each minor version. */
 const patches: Readonly<Record<KubernetesVersion, number>> = { '1.34': 3, '1.35': 12, '1.36': 8, '1.37': 3 }

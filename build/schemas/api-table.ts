@@ -5,7 +5,7 @@
 // docs/contributing/schemas.md lists the other attributes.
 
 import { readFileSync } from 'node:fs'
-import { type KubernetesVersion, kubernetesVersions, latestVersion, minorOf } from '../../lib/kubernetes/gates/index.js'
+import { type KubernetesVersion, kubernetesVersions, latestVersion, minorOf } from '../../lib/kubernetes/feature-gates/index.js'
 
 /** An attribute without a value maps to the empty string. */
 export type TypeAttributes = Readonly<Record<string, string | undefined>>

@@ -4,7 +4,7 @@
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { packageDirectory } from '../kubectl-layer.js'
+import { packageDirectory } from '../kubectl-helm-binaries.js'
 
 export const clientPackage = '@kubernetes/client-node'
 

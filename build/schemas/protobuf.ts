@@ -19,7 +19,7 @@
 
 import type { Schema } from '../../lib/kubernetes/object/index.js'
 import { type ApiTypes, typeName } from './api-table.js'
-import { isNullable, typeSchema } from './models.js'
+import { isNullable, typeSchema } from './openapi-models.js'
 
 export type WireField = readonly [number: number, json: string, type: string, presence: 0 | 1 | 2]
 

@@ -1,7 +1,7 @@
 // Selects the kinds to generate resources for. Schemas are generated for every kind in lib/kubernetes/names, but the
 // OpenAPI documents list only the kinds that the server serves.
 
-import { gatesOf, type KubernetesVersion } from '../../lib/kubernetes/gates/index.js'
+import { gatesOf, type KubernetesVersion } from '../../lib/kubernetes/feature-gates/index.js'
 import { type Kind, kindsForGates } from '../../lib/kubernetes/kinds/index.js'
 import { type KindNames, names, subresourceBodyKinds } from '../../lib/kubernetes/names/index.js'
 

@@ -3,7 +3,7 @@
 //
 // Logs are sampled: each sample is a run of consecutive entries and a commit index. Entries that were never sampled prove nothing.
 
-import { firstViolations, guarantees, type Violation, violation } from './guarantee.js'
+import { firstViolations, guarantees, type Violation, violation } from './store-guarantees.js'
 
 export interface LeaderObservation {
   readonly term: number

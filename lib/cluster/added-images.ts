@@ -2,7 +2,7 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import type { ProgramImage } from '../containers/program/index.js'
+import type { ProgramImage } from '../containers/host-program/index.js'
 import type { ClusterConfig } from '../topology/index.js'
 
 /** The added programs, keyed by full image name. */

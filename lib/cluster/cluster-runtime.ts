@@ -36,7 +36,7 @@ import {
   runWorker
 } from '../runtime/threads/index.js'
 import { wipeDisk } from './data-dir.js'
-import { ports } from './ports.js'
+import { ports } from './io-port-adapters.js'
 
 export class ClusterRuntime extends Runtime {
   readonly addresses = new AddressTable(this.portMemory)

@@ -15,26 +15,26 @@ import {
 import { assembleCluster, type ClusterAssembly, historyAddress, portDefault, resolveClusterConfig } from './assemble-cluster.js'
 import { type ClusterOptions, describeExternalEtcd, etcdPortsOf } from './cluster-options.js'
 import type { ClusterRuntime } from './cluster-runtime.js'
-import { type ControlledCluster, handleControlRequest } from './control/control.js'
+import type { ClockFollowers } from './control/clock-follower-coordinator.js'
 import { ActionLog } from './control/dashboard.js'
 import type { ExperimentRunner } from './control/experiments.js'
-import type { ClockFollowers } from './control/followers.js'
+import { type ControlledCluster, handleControlRequest } from './control/request-dispatcher.js'
 import type { RequestHistory } from './control/request-history.js'
-import type { ResetBaseline } from './control/reset.js'
+import type { ResetBaseline } from './control/reset-to-baseline.js'
 import { runningStoreMembers } from './control/store-members.js'
+import { makeDriverFolders } from './csi-dra-directories.js'
 import { type ClusterFacts, writeFacts } from './data-dir.js'
-import { makeDriverFolders } from './driver-folders.js'
-import type { FaultDriver } from './faults/driver.js'
-import { claimHostResources, type HostResources } from './host-resources.js'
+import type { FaultDriver } from './faults/fault-injector-driver.js'
+import type { KabukiApiGroup } from './kabuki-api-objects/api-group.js'
 import type { Membership } from './members/membership.js'
 import { clusterPid } from './namespaces/index.js'
-import type { KabukiApiGroup } from './objects/api-group.js'
 import { kubeconfigFile } from './pki/kubeconfig.js'
 import { type ClientIdentity, certifyServer, issueClientCertificate, type Pki, programToken } from './pki/pki.js'
+import { type StoredCluster, storeAdvice } from './read-cluster-metadata.js'
 import { releaseLeases } from './release-leases.js'
+import { claimHostResources, type HostResources } from './reserved-host-resources.js'
 import { NodeStartThrottle } from './start/node-start-throttle.js'
 import { waitUntilReady } from './start/wait-until-ready.js'
-import { type StoredCluster, storeAdvice } from './stored-cluster.js'
 
 /** The cluster was stopped before it became ready. */
 export class ClusterStopped extends Error {
@@ -112,7 +112,10 @@ export class Cluster implements ControlledCluster {
 
   /** Loads the fault injection code on first use, so that it does not slow down startup. */
   async faults(): Promise<FaultDriver> {
-    const [{ FaultDriver }, { KabukiApiGroup }] = await Promise.all([import('./faults/driver.js'), import('./objects/api-group.js')])
+    const [{ FaultDriver }, { KabukiApiGroup }] = await Promise.all([
+      import('./faults/fault-injector-driver.js'),
+      import('./kabuki-api-objects/api-group.js')
+    ])
     this.#faults ??= new FaultDriver(this)
     this.#objects ??= new KabukiApiGroup(this, this.#faults) // This is created here so that even the first fault is recorded in Events.
     return this.#faults

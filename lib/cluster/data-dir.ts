@@ -18,7 +18,7 @@ import {
 import { hasOwnNetwork } from '../io/network/index.js'
 import { removeScratch, unlockDirectories } from '../runtime/threads/index.js'
 import type { NodeChanges } from '../topology/index.js'
-import { kabukiCommand } from './command-line.js'
+import { kabukiCommand } from './format-shell-command.js'
 import { withProcessLock } from './socket-lock.js'
 
 /** Removal is retried because threads and containers that are shutting down may still write files. */

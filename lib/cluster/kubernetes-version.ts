@@ -1,6 +1,6 @@
 // Chooses the Kubernetes version to start: the option first, then the environment, then the data directory.
 
-import { defaultVersion, type KubernetesVersion, parseVersion, upgradeError, versionVariable } from '../kubernetes/gates/index.js'
+import { defaultVersion, type KubernetesVersion, parseVersion, upgradeError, versionVariable } from '../kubernetes/feature-gates/index.js'
 import type { ClusterOptions } from './cluster-options.js'
 import { readFacts } from './data-dir.js'
 

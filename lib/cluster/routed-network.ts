@@ -11,7 +11,7 @@ import {
   uplinkRange
 } from '../kubernetes/network/index.js'
 import { type ClusterConfig, nodesMax, workerMachineName } from '../topology/index.js'
-import { allowedPortRules } from './allowed-ports.js'
+import { allowedPortRules } from './allowed-host-ports.js'
 
 /** Throws an error with advice for the user if this host cannot set up the network. */
 export async function openRoutedNetwork(addressing: AddressConfig, config: ClusterConfig): Promise<KernelRules> {

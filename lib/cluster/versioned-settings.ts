@@ -1,6 +1,6 @@
 // Checks the settings that only some Kubernetes versions accept. Flags are parsed before the version is known.
 
-import { gatesOf } from '../kubernetes/gates/index.js'
+import { gatesOf } from '../kubernetes/feature-gates/index.js'
 import type { ClusterConfig } from '../topology/index.js'
 
 const certificatesOf = (pem = ''): string[] => pem.replace(/\s/g, '').match(/(?<=BEGINCERTIFICATE-----)[^-]+/g) ?? []

@@ -3,8 +3,8 @@
 import type { ApiRule } from '../kubernetes/apiserver/index.js'
 import { machineOf } from '../runtime/actor/index.js'
 import { faultKindOf } from './catalogue.js'
-import type { PlacedComponent } from './component-conditions.js'
-import type { FaultRecord } from './record.js'
+import type { PlacedComponent } from './down-and-paused-actors.js'
+import type { FaultRecord } from './fault-status-record.js'
 
 const administrator = { user: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] }
 const writeVerbs = ['create', 'update', 'patch']

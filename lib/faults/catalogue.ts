@@ -2,7 +2,7 @@
 // and one line here.
 
 import type { FaultBase } from './fault.js'
-import type { FaultKind } from './kind.js'
+import type { FaultKind } from './fault-kind-definition.js'
 import { api } from './kinds/api.js'
 import { corruptDisk } from './kinds/corrupt-disk.js'
 import { crash } from './kinds/crash.js'

@@ -1,6 +1,6 @@
 // Lists the options and targets that a kind of fault accepts, including those that all faults share.
 
-import type { FaultKind, TargetType } from './kind.js'
+import type { FaultKind, TargetType } from './fault-kind-definition.js'
 import { durationMsMax, type FaultOption, readOption, throwExpected } from './options.js'
 
 export interface TargetParameter {

@@ -1,8 +1,8 @@
 // FaultSet holds the active faults and computes their conditions. Faults stack: starting or ending one never changes another.
 
 import { type Fault, faultKindOf } from './catalogue.js'
-import { emptyConditions, type FaultConditions } from './conditions.js'
-import type { AffectedTargets, ResolvedFault } from './kind.js'
+import { emptyConditions, type FaultConditions } from './combined-fault-effects.js'
+import type { AffectedTargets, ResolvedFault } from './fault-kind-definition.js'
 import { hasNoTargets, healableUnitsOf } from './remaining-targets.js'
 
 export interface ActiveFault extends ResolvedFault {

@@ -2,19 +2,19 @@
 
 import { machineOf } from '../runtime/actor/index.js'
 import { type Fault, faultKindOf } from './catalogue.js'
-import { type ComponentConditions, ownerOf } from './component-conditions.js'
+import { type ComponentConditions, ownerOf } from './down-and-paused-actors.js'
 import { FaultError } from './fault.js'
+import { type AffectedTargets, noTargets } from './fault-kind-definition.js'
 import type { ActiveFault } from './fault-set.js'
-import type { HostAction } from './host.js'
-import { type AffectedTargets, noTargets } from './kind.js'
-import { formatLines, formatNames, formatSides } from './messages.js'
+import type { HostAction } from './injector-backend-interface.js'
+import { isPodLink } from './link-fault-effects.js'
+import { formatLines, formatNames, formatSides } from './message-formatting.js'
 import { healableUnitsOf, withoutComponents, withoutUnits } from './remaining-targets.js'
 import { isExactName } from './targets/components.js'
 import { matchesPodTerm, podKeyOf, selectionMatcher, selectionOf } from './targets/pods.js'
 import { resolveTargets } from './targets/resolve.js'
 import { type PodTerm, parseTarget } from './targets/syntax.js'
 import type { FaultTopology, PodInfo } from './targets/topology.js'
-import { isPodLink } from './traffic.js'
 
 export interface HealingPlan {
   /** The faults that end completely. */

@@ -6,10 +6,13 @@
 // cluster.
 
 import { type Fault, faultKindOf, findFaultKind } from './catalogue.js'
-import { actorsIn, isTransient } from './component-conditions.js'
-import type { FaultConditions } from './conditions.js'
+import type { FaultConditions } from './combined-fault-effects.js'
+import { actorsIn, isTransient } from './down-and-paused-actors.js'
 import { FaultError } from './fault.js'
+import { type AffectedTargets, noTargets, type ResolvedFault } from './fault-kind-definition.js'
+import { warningLine, warningsOf } from './fault-limitation-warnings.js'
 import { type ActiveFault, FaultSet } from './fault-set.js'
+import { type FaultList, type FaultRecord, faultRecordOf, formatHitCount } from './fault-status-record.js'
 import {
   type HealingPlan,
   needsCurrentPods,
@@ -18,17 +21,14 @@ import {
   planHealingWithTopology,
   resumeWarnings
 } from './healing.js'
-import type { FaultHitCounts, FaultHost, HostAction } from './host.js'
-import { type AffectedTargets, noTargets, type ResolvedFault } from './kind.js'
+import type { FaultHitCounts, FaultHost, HostAction } from './injector-backend-interface.js'
+import { awaitAll, awaitResult, type FaultSteps } from './injector-generators.js'
 import { bypassWarnings } from './kinds/link-warnings.js'
-import { formatLines, formatNames } from './messages.js'
+import { formatLines, formatNames } from './message-formatting.js'
 import { readFault } from './read-fault.js'
-import { type FaultList, type FaultRecord, faultRecordOf, formatHitCount } from './record.js'
 import { withoutComponents } from './remaining-targets.js'
-import { awaitAll, awaitResult, type FaultSteps } from './steps.js'
 import { resolveTargets, topologyQueryFor } from './targets/resolve.js'
 import type { FaultTopology } from './targets/topology.js'
-import { warningLine, warningsOf } from './warnings.js'
 
 export interface Injected {
   /** A description of what was done, followed by a line for each warning. */

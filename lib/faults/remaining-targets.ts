@@ -2,8 +2,8 @@
 // unchanged if nothing is removed.
 
 import { machineOf } from '../runtime/actor/index.js'
-import { isCoveredBy, type PlacedComponent } from './component-conditions.js'
-import type { AffectedTargets, ComponentTarget } from './kind.js'
+import { isCoveredBy, type PlacedComponent } from './down-and-paused-actors.js'
+import type { AffectedTargets, ComponentTarget } from './fault-kind-definition.js'
 import { podKeyOf } from './targets/pods.js'
 
 /** Returns the units that `heal` can remove individually: one-way links, machines and the keys of pod selections. */

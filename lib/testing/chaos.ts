@@ -10,7 +10,7 @@ import {
   type Injected,
   type OptionsOf
 } from '../faults/index.js'
-import { RuleHandle } from './rule-handle.js'
+import { RuleHandle } from './api-fault-handle.js'
 
 type CamelCase<Name extends string> = Name extends `${infer Head}-${infer Rest}` ? `${Head}${Capitalize<CamelCase<Rest>>}` : Name
 type Options<Name extends FaultName> = OptionsOf<Name> & Omit<FaultBase, 'action' | 'targets'>

@@ -22,18 +22,18 @@ import type { HistoryEntry } from '../kubernetes/apiserver/index.js'
 import type { ExecAnswer } from '../kubernetes/exec/index.js'
 import { launchEnv, launchOptions } from '../runtime/threads/index.js'
 import type { ClusterConfig } from '../topology/index.js'
-import { type Account, kubeconfigFor } from './accounts.js'
 import { applyPrerequisite } from './apply-prerequisite.js'
+import { storeExecResponses } from './canned-exec-responses.js'
 import { type ChaosMethods, createChaosMethods } from './chaos.js'
-import { type CheckOptions, checkCluster, type Verdict } from './check.js'
+import { type CheckOptions, checkCluster, type Verdict } from './check-guarantees.js'
 import { Client } from './client.js'
-import { storeExecResponses } from './exec-responses.js'
-import { createImageMethods, type ImageMethods } from './images.js'
 import { type ManifestFile, readManifestFiles } from './manifest-files.js'
+import { createImageMethods, type ImageMethods } from './register-images.js'
 import { fetchRequestHistory } from './request-history.js'
-import type { Program, Programs } from './run/program.js'
-import type { RunOptions } from './run/run.js'
-import { type SettledOptions, waitUntilSettled } from './settled.js'
+import type { Program, Programs } from './run/program-under-test.js'
+import type { RunOptions } from './run/run-program.js'
+import { type Account, kubeconfigFor } from './user-kubeconfigs.js'
+import { type SettledOptions, waitUntilSettled } from './wait-until-settled.js'
 
 /** The defaults match `kabuki up`, except that the cluster has one store member and one node. */
 export interface StartOptions extends Partial<Omit<ClusterConfig, 'images' | 'kubernetesVersion'>> {
@@ -117,7 +117,7 @@ export class RunningCluster {
    * once the program has started. The program stops when the cluster does.
    */
   async run(command: readonly string[], options: RunOptions = {}): Promise<Program> {
-    const { run } = await import('./run/run.js')
+    const { run } = await import('./run/run-program.js')
     const host = {
       api: this.api,
       client: this.client,

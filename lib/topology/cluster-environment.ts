@@ -2,8 +2,8 @@
 
 import type { HostMount } from '../kubernetes/kubelet/index.js'
 import type { AddressConfig } from '../kubernetes/network/index.js'
-import type { AddedController } from './controllers.js'
 import type { NodeChanges } from './nodes.js'
+import type { AddedController } from './user-controllers.js'
 
 export interface ClusterEnvironment extends AddressConfig {
   readonly clusterId: string

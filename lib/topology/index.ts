@@ -2,7 +2,6 @@
 
 export { type ClusterConfig, defaultClusterConfig } from './cluster-config.js'
 export { simulatedEnvironment } from './cluster-environment.js'
-export { type AddedController, controllerMachine } from './controllers.js'
 export {
   type AddedNode,
   controlMachineName,
@@ -19,3 +18,4 @@ export {
 } from './nodes.js'
 export type { ActorArgsByName, ChildSpec, ClusterTopology, MachineSpec } from './topology.js'
 export { buildTopology, clusterSupervisor, dashboard, isSharedCluster, rootSupervisor, supervisorSpec } from './topology.js'
+export { type AddedController, controllerMachine } from './user-controllers.js'

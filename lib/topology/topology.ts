@@ -5,7 +5,7 @@
 
 import type { AddressRangeSpec } from '../io/sockets/index.js'
 import type { ControllerOptions } from '../kubernetes/controllers/index.js'
-import { withGateDefaults } from '../kubernetes/gates/index.js'
+import { withGateDefaults } from '../kubernetes/feature-gates/index.js'
 import { clusterDnsIndex, dnsActor, standInLabel } from '../kubernetes/names/index.js'
 import {
   apiserverAddress,
@@ -27,7 +27,6 @@ import { familyOf } from '../runtime/std/index.js'
 import type { ChildSpec } from '../runtime/supervisor/index.js'
 import type { ClusterConfig } from './cluster-config.js'
 import type { ClusterEnvironment } from './cluster-environment.js'
-import { type AddedController, controllerMachine } from './controllers.js'
 import { dnsArgs, dnsStartMode, hasDns, nameServerOf } from './dns.js'
 import {
   addedNode,
@@ -40,6 +39,7 @@ import {
   zoneLabel
 } from './nodes.js'
 import { threadGroupOf, withSharedThread } from './shared-threads.js'
+import { type AddedController, controllerMachine } from './user-controllers.js'
 
 export type { ChildSpec }
 

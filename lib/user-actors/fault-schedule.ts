@@ -7,7 +7,7 @@
 import { type Fault, type FaultName, faultKindOf, findFaultKind, powerLossName, readFaultNames } from '../faults/index.js'
 import { integerBelow, pick, type Random, seededRandom } from '../runtime/std/index.js'
 import type { System } from './entry-point/index.js'
-import type { LoadedSystem, SystemMachine } from './loaded-system.js'
+import type { LoadedSystem, SystemMachine } from './system-definition-validation.js'
 
 export interface Strike {
   /** Faults are numbered from 1. The final `heal` has the number 0. */

@@ -6,9 +6,9 @@
 // violation and its location, and says what to do instead.
 
 import { type CodeProbes, type CompiledModule, entryPointName, sourceLocationsIn } from './compiled-module.js'
+import { rules, type ThrowViolation } from './determinism-rules.js'
 import * as entryPoint from './entry-point/index.js'
-import { createForbiddenGlobals, createGlobals, formatUserValue } from './globals.js'
-import { rules, type ThrowViolation } from './rules.js'
+import { createForbiddenGlobals, createGlobals, formatUserValue } from './forbidden-globals.js'
 
 /**
  * The limit on function calls and loop iterations in one turn, which amounts to some tens of milliseconds. We count

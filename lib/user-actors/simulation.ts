@@ -7,14 +7,14 @@ import type { SimulatedClusterSpec } from '../faults/sim/index.js'
 import { SimulatedCluster } from '../faults/sim/index.js'
 import type { AnyActor } from '../runtime/actor/index.js'
 import type { LogRecord, World, WorldObserver } from '../runtime/sim/index.js'
-import { wrapUserActor } from './adapter.js'
 import { generateFaultSchedule, type ScheduleOptions, type Strike, unsupportedFaultMessage } from './fault-schedule.js'
-import { actorNameOf, type LoadedSystem, restartPolicy } from './loaded-system.js'
+import { type FaultStep, type StepGuide, Stepper } from './fault-steps/index.js'
+import { toUserFacts } from './published-state-conversion.js'
 import { actorRulesGuarantee, RunChecker, type RunVerdict } from './run-checker.js'
 import type { RunEvent } from './run-events.js'
 import { decodeSavedState } from './saved-state.js'
-import { type FaultStep, type StepGuide, Stepper } from './steps/index.js'
-import { toUserFacts } from './user-facts.js'
+import { actorNameOf, type LoadedSystem, restartPolicy } from './system-definition-validation.js'
+import { wrapUserActor } from './user-actor-adapter.js'
 
 /** Creates the supervisor of `actors/supervisor.ts`. Callers pass it in, because that file belongs to a higher layer. */
 export type SupervisorFactory = (find: (name: string) => AnyActor) => AnyActor

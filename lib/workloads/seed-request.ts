@@ -2,7 +2,7 @@
 
 import type { ApiHistory, AuthHistory, LeaseHistory, StoreHistory } from '../checkers/index.js'
 import type { ClusterActors } from './cluster/cluster-actors.js'
-import type { RunListener, RunOptions, RunResult, StoreActors } from './run.js'
+import type { RunListener, RunOptions, RunResult, StoreActors } from './run-options-and-result.js'
 import { type WorkloadName, workloads } from './workloads.js'
 
 export interface SeedRequest {

@@ -1,6 +1,6 @@
 // A case identifies one run, and can be formatted as the command that repeats it.
 
-import type { RunOptions } from './run.js'
+import type { RunOptions } from './run-options-and-result.js'
 import type { WorkloadName } from './workloads.js'
 
 export interface SimCase<Name extends string = WorkloadName> {

@@ -1,7 +1,7 @@
 // All workloads, by name.
 
 import { auth } from './auth/auth.js'
-import { kubernetes } from './cluster/kubernetes.js'
+import { kubernetes } from './cluster/kubernetes-workload.js'
 import { lease } from './lease/lease.js'
 import { kv } from './store/kv.js'
 import { membership } from './store/membership.js'

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { withJunit } from '../../bin/commands/sim/junit.js'
 import { replayCommandOf } from '../../lib/workloads/index.js'
-import { registerSource, writeSystemFile } from '../user-actors/fixture-systems.js'
+import { registerSource, writeSystemFile } from '../user-actors/fixture-run-user-files.js'
 
 const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
 const sim = (...args: string[]): { status: number | null; stdout: string; stderr: string } =>

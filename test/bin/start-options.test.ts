@@ -3,7 +3,7 @@
 
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
-import { readStartOptions } from '../../bin/commands/up/start-options.js'
+import { readStartOptions } from '../../bin/commands/up/start-cluster-options.js'
 import { objectsOf } from '../../lib/testing/client.js'
 import type { StartOptions } from '../../lib/testing/index.js'
 import { readManifestFiles } from '../../lib/testing/manifest-files.js'

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { apiTableFile, formatApiTable, modelName, readApiTable } from '../../build/schemas/api-table.js'
-import { gatedFields, gateStateOf, kubernetesVersions } from '../../lib/kubernetes/gates/index.js'
+import { gatedFields, gateStateOf, kubernetesVersions } from '../../lib/kubernetes/feature-gates/index.js'
 
 t.test('the API table is unchanged after being parsed and written again', async t => {
   t.equal(formatApiTable(new Map(kubernetesVersions.map(version => [version, readApiTable(version)]))), readFileSync(apiTableFile, 'utf8'))

@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { deflateRawSync } from 'node:zlib'
 import t from 'tap'
-import { helmPath, kubectlPath } from '../../build/kubectl-layer.js'
+import { helmPath, kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { publishedKinds } from '../../build/schemas/served-kinds.js'
 import { readZipMember } from '../../build/zip.js'
 import { readResource } from '../../lib/io/resources/node/port.js'
-import { kubernetesVersions, versionedResourceName } from '../../lib/kubernetes/gates/index.js'
+import { kubernetesVersions, versionedResourceName } from '../../lib/kubernetes/feature-gates/index.js'
 import { OpenApiEncoder } from '../../lib/kubernetes/openapi/index.js'
 
 type Document = any

@@ -3,7 +3,7 @@
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import t from 'tap'
-import { readStartOptions } from '../../bin/commands/up/start-options.js'
+import { readStartOptions } from '../../bin/commands/up/start-cluster-options.js'
 import { checkMounts } from '../../lib/cluster/index.js'
 
 t.test('mounts are checked before anything starts', async t => {

@@ -1,8 +1,8 @@
 // Tests how startup failures are detected, and what is read from a data directory before the cluster starts.
 
 import t from 'tap'
+import { readStoredCluster } from '../../lib/cluster/read-cluster-metadata.js'
 import { StartupFailureDetector } from '../../lib/cluster/start/startup-failures.js'
-import { readStoredCluster } from '../../lib/cluster/stored-cluster.js'
 import type { ActorFacts } from '../../lib/runtime/actor/index.js'
 import { WalWriter } from '../../lib/store/wal/index.js'
 

@@ -4,10 +4,10 @@
 // A pod's image selects its behaviour. `succeeds` and `fails` exit accordingly, `unready` runs but never becomes ready,
 // and any other image is ready immediately.
 
-import { ClusterMirror } from './mirror.js'
+import { onBoth, type Pair, type Server, type ServerResponse } from './api-server-client.js'
 import type { Report } from './report.js'
 import { ScenarioContext } from './scenario-context.js'
-import { onBoth, type Pair, type Server, type ServerResponse } from './server.js'
+import { ClusterMirror } from './watched-object-mirror.js'
 
 const nodes = ['a', 'b']
 const heartbeatMs = 5000

@@ -10,16 +10,16 @@
 // compared. To add a scenario, add an entry to a list in test/compare/scenarios.
 
 import { parseArgs } from 'node:util'
+import { onBoth, Server } from './api-server-client.js'
 import { ClusterScenarioContext, prepareCluster } from './cluster-scenario-context.js'
 import { ControlPlanes, requirePrograms } from './control-planes.js'
 import { compareFields } from './fields/compare-fields.js'
-import { fieldTrials, rolloutTrials } from './fields/plan.js'
-import type { Trial } from './fields/trial.js'
+import type { Trial } from './fields/field-change-trial.js'
+import { fieldTrials, rolloutTrials } from './fields/generate-trials.js'
 import { compareRandomObjects, type RandomObjectOptions } from './random-objects.js'
 import { Report } from './report.js'
 import { type Scenario, ScenarioContext } from './scenario-context.js'
 import { controllerScenarios, requestScenarios } from './scenarios/index.js'
-import { onBoth, Server } from './server.js'
 
 const options = {
   count: { type: 'string', default: '3000' },

@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { claimFreePort, freePort } from '../../lib/cluster/free-port.js'
 import { makeAuthority, makeLeaf } from '../../lib/io/crypto/node/x509/certificates.js'
-import { onBoth, type Pair, Server } from './server.js'
+import { onBoth, type Pair, Server } from './api-server-client.js'
 import { version } from './version.js'
 
 const kabuki = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))

@@ -1,8 +1,8 @@
 // Collects the differences that were found, and prints each unknown one once.
 
+import type { Pair } from './api-server-client.js'
 import { type Difference, differences, formatDifference, normalize } from './difference.js'
 import { type KnownDifference, knownDifferences } from './known-differences.js'
-import type { Pair } from './server.js'
 
 const lineCharsMax = 900
 

@@ -5,8 +5,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Kind } from '../../lib/kubernetes/kinds/index.js'
+import { onBoth, type Pair, type Request, type Server, type ServerResponse, type WatchEvent } from './api-server-client.js'
 import type { Report } from './report.js'
-import { onBoth, type Pair, type Request, type Server, type ServerResponse, type WatchEvent } from './server.js'
 import { kinds } from './version.js'
 
 export interface Scenario<S = ScenarioContext> {

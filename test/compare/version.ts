@@ -1,9 +1,9 @@
 // The Kubernetes version to compare, which KABUKI_KUBERNETES_VERSION selects, and the kinds that it serves.
 
 import { readApiTable } from '../../build/schemas/api-table.js'
-import { buildModels } from '../../build/schemas/models.js'
+import { buildModels } from '../../build/schemas/openapi-models.js'
 import { servedKinds } from '../../build/schemas/served-kinds.js'
-import { defaultVersion, parseVersion, versionVariable } from '../../lib/kubernetes/gates/index.js'
+import { defaultVersion, parseVersion, versionVariable } from '../../lib/kubernetes/feature-gates/index.js'
 
 export const version = parseVersion(process.env[versionVariable] || defaultVersion)
 export const kinds = servedKinds(version)

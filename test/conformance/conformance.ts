@@ -10,8 +10,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import { parseArgs } from 'node:util'
-import { kubectlPath } from '../../build/kubectl-layer.js'
-import { kubectlEnv, portStart, run, TestCluster } from '../e2e/cluster.js'
+import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
+import { kubectlEnv, portStart, run, TestCluster } from '../e2e/cli-cluster-harness.js'
 
 const parallelSpecs = 12
 const serialClusters = 3

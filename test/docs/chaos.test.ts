@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { skipUnlessLong } from '../long.js'
-import { runGuide } from './guide.js'
+import { runGuide } from './guide-runner.js'
 import { parsePage } from './parse-page.js'
 
 const guide = 'docs/guides/chaos-test-a-service.md'

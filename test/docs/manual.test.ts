@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander'
 import t from 'tap'
-import { loadProgram } from './commands.js'
+import { loadProgram } from './generate-command-reference.js'
 import { readMarkdownPages } from './links.js'
 
 const pages = readMarkdownPages(process.cwd()).filter(({ path }) => path !== 'CHANGELOG.md')

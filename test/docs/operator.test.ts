@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { skipUnlessLong } from '../long.js'
-import { runGuide } from './guide.js'
+import { runGuide } from './guide-runner.js'
 
 t.test('the commands in test-an-operator.md print what the guide shows', { skip: skipUnlessLong }, t =>
   runGuide(t, 'docs/guides/test-an-operator.md')

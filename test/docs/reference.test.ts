@@ -3,14 +3,14 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { readStartOptions } from '../../bin/commands/up/start-options.js'
+import { readStartOptions } from '../../bin/commands/up/start-cluster-options.js'
 import { camelCase, catalogue } from '../../lib/faults/index.js'
-import { versionVariable } from '../../lib/kubernetes/gates/index.js'
+import { versionVariable } from '../../lib/kubernetes/feature-gates/index.js'
 import { RunningCluster } from '../../lib/testing/start-cluster.js'
 import { defaultClusterConfig } from '../../lib/topology/index.js'
 import { effectsTable } from '../faults/effects/outcomes.js'
 import { renderMutationTestsPage } from '../mutation/docs-page.js'
-import { commandsPage } from './commands.js'
+import { commandsPage } from './generate-command-reference.js'
 
 const read = (path: string): string => readFileSync(path, 'utf8')
 const sorted = (names: Iterable<string>): string[] => [...new Set(names)].sort()

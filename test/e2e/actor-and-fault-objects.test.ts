@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { isCollectable } from '../../lib/kubernetes/controllers/discovery.js'
 import { skipUnlessLong } from '../long.js'
-import { TestCluster, until } from './cluster.js'
+import { TestCluster, until } from './cli-cluster-harness.js'
 
 const skip = skipUnlessLong
 const waitTimeoutMs = 60_000

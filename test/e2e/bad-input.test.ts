@@ -8,7 +8,7 @@ import { ensurePki } from '../../lib/cluster/index.js'
 import { readKubeconfig } from '../../lib/cluster/pki/kubeconfig.js'
 import { controlSocketPath } from '../../lib/io/control/node/index.js'
 import { badRequests, configMapJson, configMaps, deployments, existingConfigMap, json } from './bad-requests.js'
-import { TestCluster, until } from './cluster.js'
+import { TestCluster, until } from './cli-cluster-harness.js'
 import { connectHttp2, type RawRequest, type RawResponse, requestOverHttp1, requestOverHttp2 } from './raw-requests.js'
 
 t.test('a cluster withstands bad input', { timeout: 600_000 }, async t => {

@@ -6,11 +6,11 @@ import { once } from 'node:events'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import * as path from 'node:path'
 import t from 'tap'
-import { kubectlPath } from '../../build/kubectl-layer.js'
+import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { startCluster } from '../../lib/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
 import { skipUnlessLong } from '../long.js'
-import { command, node, runNode, until } from './cluster.js'
+import { command, node, runNode, until } from './cli-cluster-harness.js'
 
 const options = { skip: skipUnlessLong }
 const folder = 'examples/chaos'

@@ -16,7 +16,7 @@ import {
   webProbe
 } from '../chaos/probe/scenarios.js'
 import { skipUnlessLong } from '../long.js'
-import { command, runNode, TestCluster, until } from './cluster.js'
+import { command, runNode, TestCluster, until } from './cli-cluster-harness.js'
 import { containerSkipReason } from './containers/host-requirements.js'
 import { startRegistry } from './containers/registry.js'
 

@@ -7,7 +7,7 @@ import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { skipUnlessLong } from '../long.js'
-import { command, runNode, TestCluster, until } from './cluster.js'
+import { command, runNode, TestCluster, until } from './cli-cluster-harness.js'
 
 const seconds = Number(process.env.KABUKI_CHAOS_SECONDS ?? 200)
 const seed = Number(process.env.KABUKI_CHAOS_SEED ?? 1)

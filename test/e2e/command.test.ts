@@ -6,10 +6,10 @@ import { chownSync, mkdirSync, readdirSync } from 'node:fs'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
-import { kubectlPath } from '../../build/kubectl-layer.js'
+import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import type { ActorLine, ClusterStatus } from '../../lib/kubernetes/health/index.js'
 import { isLong } from '../long.js'
-import { command, node, type Output, portStart, runNode, TestCluster, until } from './cluster.js'
+import { command, node, type Output, portStart, runNode, TestCluster, until } from './cli-cluster-harness.js'
 
 const nobody = 65_534
 const graceMs = 4_000

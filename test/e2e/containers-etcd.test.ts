@@ -6,9 +6,9 @@ import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
-import { kubectlPath } from '../../build/kubectl-layer.js'
+import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { skipUnlessLong } from '../long.js'
-import { command, runNode, TestCluster } from './cluster.js'
+import { command, runNode, TestCluster } from './cli-cluster-harness.js'
 import { containerSkipReason } from './containers/host-requirements.js'
 
 t.test(

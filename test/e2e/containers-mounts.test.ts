@@ -5,7 +5,7 @@ import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import t from 'tap'
 import { skipUnlessLong } from '../long.js'
-import { TestCluster, until } from './cluster.js'
+import { TestCluster, until } from './cli-cluster-harness.js'
 import { containerSkipReason, findUserWithSubuids } from './containers/host-requirements.js'
 import { startRegistry } from './containers/registry.js'
 

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
 import { isLong, skipUnlessLong } from '../long.js'
-import { TestCluster, until } from './cluster.js'
+import { TestCluster, until } from './cli-cluster-harness.js'
 import { containerSkipReason, findUserWithSubuids } from './containers/host-requirements.js'
 import { startRegistry } from './containers/registry.js'
 

@@ -6,7 +6,7 @@ import { type KubernetesObject, startCluster } from '../../lib/index.js'
 import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
 import type { ClusterStatus } from '../../lib/kubernetes/health/index.js'
 import { skipUnlessLong } from '../long.js'
-import { command, runNode, until } from './cluster.js'
+import { command, runNode, until } from './cli-cluster-harness.js'
 
 const timeoutMs = 300_000
 const longOnly = { timeout: timeoutMs, skip: skipUnlessLong }

@@ -9,7 +9,7 @@ import type { Test } from 'tap'
 import { WebSocket } from 'ws'
 import { openChromium, unlessChromium } from '../dashboard/browser.js'
 import { skipUnlessLong } from '../long.js'
-import { type TestCluster, until } from './cluster.js'
+import { type TestCluster, until } from './cli-cluster-harness.js'
 
 const onlyLong = { skip: skipUnlessLong }
 const targetQuery = 'namespace=default&pod=talker&container=talker'

@@ -8,7 +8,7 @@ import t from 'tap'
 import { StreamReader } from '../../lib/dashboard/stream/index.js'
 import { TraceReader, type TraceRecord } from '../../lib/runtime/trace/index.js'
 import { openChromium, unlessChromium } from '../dashboard/browser.js'
-import { TestCluster, until } from './cluster.js'
+import { TestCluster, until } from './cli-cluster-harness.js'
 import { testDashboardActions } from './dashboard-actions.js'
 import { testConsoles } from './dashboard-consoles.js'
 

@@ -6,9 +6,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
-import { kubectlPath } from '../../build/kubectl-layer.js'
+import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { skipUnlessLong } from '../long.js'
-import { kubectlEnv, portStart, run, until } from './cluster.js'
+import { kubectlEnv, portStart, run, until } from './cli-cluster-harness.js'
 
 if (skipUnlessLong) {
   t.plan(0, skipUnlessLong)

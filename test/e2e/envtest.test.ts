@@ -10,12 +10,12 @@ import { get } from 'node:https'
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { kubectlPath } from '../../build/kubectl-layer.js'
+import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { freePort } from '../../lib/cluster/free-port.js'
 import { makeAuthority, makeLeaf } from '../../lib/io/crypto/node/x509/certificates.js'
-import { Server } from '../compare/server.js'
+import { Server } from '../compare/api-server-client.js'
 import { skipUnlessLong } from '../long.js'
-import { command, kubectlEnv, portStart, until } from './cluster.js'
+import { command, kubectlEnv, portStart, until } from './cli-cluster-harness.js'
 
 const assets = execFileSync(process.execPath, [command, 'envtest'], { encoding: 'utf8' }).trim()
 const validity = { notBefore: new Date(Date.now() - 60_000), notAfter: new Date(Date.now() + 3_600_000) }

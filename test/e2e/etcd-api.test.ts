@@ -8,7 +8,7 @@ import { Etcd3 } from 'etcd3'
 import t, { type Test } from 'tap'
 import { canListen } from '../../lib/cluster/free-port.js'
 import { skipUnlessLong } from '../long.js'
-import { command, type Output, portStart, runNode, TestCluster, until } from './cluster.js'
+import { command, type Output, portStart, runNode, TestCluster, until } from './cli-cluster-harness.js'
 import { testCertificatesAndTokens, testUsersAndRoles } from './etcd-auth.js'
 import { Etcdctl, etcdctlSkipReason, findFreePortRange } from './etcdctl.js'
 

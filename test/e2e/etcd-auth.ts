@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs'
 import * as path from 'node:path'
 import { Etcd3 } from 'etcd3'
 import type { Test } from 'tap'
-import { type TestCluster, until } from './cluster.js'
+import { type TestCluster, until } from './cli-cluster-harness.js'
 import type { Etcdctl } from './etcdctl.js'
 
 const emptyUserError = 'etcdserver: user name is empty'

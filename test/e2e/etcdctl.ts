@@ -3,8 +3,8 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import * as path from 'node:path'
 import { canListen } from '../../lib/cluster/free-port.js'
-import { findProgram } from '../store/storage/etcd-programs.js'
-import { type Output, run, type TestCluster } from './cluster.js'
+import { findProgram } from '../store/storage/find-etcd-binaries.js'
+import { type Output, run, type TestCluster } from './cli-cluster-harness.js'
 
 let program = 'etcdctl'
 

@@ -7,7 +7,7 @@ import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
 import { isLong, skipUnlessLong } from '../long.js'
-import { command } from './cluster.js'
+import { command } from './cli-cluster-harness.js'
 
 const distDir = fileURLToPath(new URL('../../', import.meta.url))
 const examples = path.join(distDir, '../examples')

@@ -1,11 +1,11 @@
 // Tests canned responses to `kubectl exec` (exec answers), over both WebSocket and SPDY.
 
 import t from 'tap'
-import { kubectlPath } from '../../build/kubectl-layer.js'
+import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { type RunningCluster, startCluster } from '../../lib/testing/index.js'
 import { noKubectl } from '../kubernetes/apiserver/fixture-cluster.js'
 import { skipUnlessLong } from '../long.js'
-import { run } from './cluster.js'
+import { run } from './cli-cluster-harness.js'
 
 const skip = skipUnlessLong || noKubectl
 

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import * as kabuki from '../../lib/index.js'
 import * as actors from '../../lib/user-actors/entry-point/index.js'
-import { run } from './cluster.js'
+import { run } from './cli-cluster-harness.js'
 
 const checkout = fileURLToPath(new URL('../../../', import.meta.url))
 const modules = { kabuki, 'kabuki/actors': actors }

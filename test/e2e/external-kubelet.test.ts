@@ -18,7 +18,7 @@ import { makeAuthority, makeLeaf } from '../../lib/io/crypto/node/x509/index.js'
 import { commandExitStatus } from '../../lib/io/http/index.js'
 import { SpdyCommandSession } from '../../lib/io/http/node/streams/spdy-command-session.js'
 import { startCluster } from '../../lib/testing/index.js'
-import { until } from './cluster.js'
+import { until } from './cli-cluster-harness.js'
 
 t.setTimeout(240_000)
 const cluster = await startCluster({ nodes: 0 })

@@ -7,7 +7,7 @@ import { runtimeNames } from '../../lib/faults/index.js'
 import { runFaultMatrix } from '../faults/effects/fault-matrix.js'
 import { ThreadsBackend } from '../faults/effects/threads-backend.js'
 import { skipUnlessLong } from '../long.js'
-import { portStart } from './cluster.js'
+import { portStart } from './cli-cluster-harness.js'
 import { containerSkipReason } from './containers/host-requirements.js'
 import { startRegistry } from './containers/registry.js'
 

@@ -3,7 +3,7 @@
 
 import t from 'tap'
 import { skipUnlessLong } from '../long.js'
-import { command, runNode, TestCluster, until } from './cluster.js'
+import { command, runNode, TestCluster, until } from './cli-cluster-harness.js'
 
 const skip = skipUnlessLong
 

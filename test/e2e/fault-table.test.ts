@@ -1,4 +1,4 @@
-// Runs the table of fault test cases on the threaded runtime. test/faults/table.test.ts runs the same table in the simulator.
+// Runs the table of fault test cases on the threaded runtime. test/faults/fault-table-simulated.test.ts runs the same table in the simulator.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
@@ -8,7 +8,7 @@ import type { RunningCluster } from '../../lib/testing/index.js'
 import { type ApiResult, type ClusterUnderTest, clusterConfig } from '../faults/table/cluster-under-test.js'
 import { rows, runTable } from '../faults/table/table.js'
 import { skipUnlessLong } from '../long.js'
-import { portStart } from './cluster.js'
+import { portStart } from './cli-cluster-harness.js'
 
 const { startCluster } = (await import(new URL('../../bundle/index.js', import.meta.url).href)) as typeof import('../../lib/index.js')
 const skip = skipUnlessLong

@@ -10,7 +10,7 @@ import { callControl, controlSocketPath } from '../../lib/io/control/node/index.
 import type { ClusterStatus, ClusterStatusReport } from '../../lib/kubernetes/health/index.js'
 import type { RunningCluster, StartOptions } from '../../lib/testing/index.js'
 import { skipUnlessLong } from '../long.js'
-import { command, portStart, runNode, until } from './cluster.js'
+import { command, portStart, runNode, until } from './cli-cluster-harness.js'
 
 const { startCluster } = (await import(new URL('../../bundle/index.js', import.meta.url).href)) as typeof import('../../lib/index.js')
 const skip = skipUnlessLong

@@ -10,7 +10,7 @@ import t, { type Test } from 'tap'
 import { readKubeconfig } from '../../lib/cluster/index.js'
 import { type ApiError, Client, type KubernetesObject } from '../../lib/testing/index.js'
 import { isLong } from '../long.js'
-import { command, runNode, TestCluster, until } from './cluster.js'
+import { command, runNode, TestCluster, until } from './cli-cluster-harness.js'
 
 const args = isLong ? [] : [`--store-quota-bytes=${16 << 20}`, `--thread-memory-bytes=${512 << 20}`, '--nodes=1', '--stores=1']
 const quotaMib = isLong ? 2048 : 16

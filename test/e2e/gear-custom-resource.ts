@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'
-import { type TestCluster, until } from './cluster.js'
+import { type TestCluster, until } from './cli-cluster-harness.js'
 
 const spec = { type: 'object', properties: { teeth: { type: 'integer', minimum: 3 }, kind: { type: 'string', default: 'spur' } } }
 

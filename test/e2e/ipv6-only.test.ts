@@ -2,7 +2,7 @@
 // must be reachable.
 
 import t from 'tap'
-import { TestCluster, until } from './cluster.js'
+import { TestCluster, until } from './cli-cluster-harness.js'
 
 t.test('an IPv6-only cluster gives reachable IPv6 addresses to nodes, pods and Services', { timeout: 600_000 }, async t => {
   const args = ['--nodes', '1', '--stores', '1', '--service-cluster-ip-range', 'fd00:10:96::/112']

@@ -5,7 +5,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs'
 import * as path from 'node:path'
 import t from 'tap'
 import { Client, startCluster } from '../../lib/index.js'
-import { command, portStart, runNode, TestCluster, until } from './cluster.js'
+import { command, portStart, runNode, TestCluster, until } from './cli-cluster-harness.js'
 
 const smallClusterArgs = ['--nodes=0', '--stores=1']
 const policiesPath = (version: string) => `/apis/admissionregistration.k8s.io/${version}/mutatingadmissionpolicies`

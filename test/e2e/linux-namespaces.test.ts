@@ -13,7 +13,7 @@ import * as path from 'node:path'
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
 import { skipUnlessLong } from '../long.js'
-import { command, portStart, runNode, TestCluster, until } from './cluster.js'
+import { command, portStart, runNode, TestCluster, until } from './cli-cluster-harness.js'
 import { containerSkipReason } from './containers/host-requirements.js'
 
 const skipReason = containerSkipReason()

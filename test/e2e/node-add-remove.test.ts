@@ -3,7 +3,7 @@
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
 import { skipUnlessLong } from '../long.js'
-import { portStart, TestCluster, until } from './cluster.js'
+import { portStart, TestCluster, until } from './cli-cluster-harness.js'
 
 const skip = skipUnlessLong
 const waitTimeoutMs = 60_000

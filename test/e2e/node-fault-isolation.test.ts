@@ -1,7 +1,7 @@
 // Tests nodes that share threads. A fault in one machine must not affect any other, as if each machine had its own threads.
 
 import t from 'tap'
-import { TestCluster, until } from './cluster.js'
+import { TestCluster, until } from './cli-cluster-harness.js'
 
 t.test('killing, pausing or cutting off a machine does not affect other machines in the same thread', async t => {
   const cluster = await TestCluster.up({ args: ['--nodes', '12', '--stores', '1', '--node-grace', '4s'] })

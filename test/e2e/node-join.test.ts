@@ -8,7 +8,7 @@ import t from 'tap'
 import { Lab, rerunInOwnNetwork } from '../../build/lab/index.js'
 import { Client, startCluster } from '../../lib/index.js'
 import { skipUnlessLong } from '../long.js'
-import { command, until } from './cluster.js'
+import { command, until } from './cli-cluster-harness.js'
 
 const skipReason = skipUnlessLong || Lab.unavailableReason(['openssl'])
 if (skipReason !== undefined) {

@@ -5,7 +5,7 @@ import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { Client } from '../../lib/testing/index.js'
-import { TestCluster, until } from './cluster.js'
+import { TestCluster, until } from './cli-cluster-harness.js'
 
 const timeout = 600_000
 /** A response that has not arrived within this time counts as stalled. A slow machine therefore cannot make the test fail. */

@@ -6,8 +6,8 @@
 
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import * as path from 'node:path'
-import { dist } from '../../build/kubectl-layer.js'
-import { run } from './cluster.js'
+import { dist } from '../../build/kubectl-helm-binaries.js'
+import { run } from './cli-cluster-harness.js'
 
 const npmPackage = `node-${process.platform === 'darwin' && process.arch === 'arm64' ? 'bin-' : ''}${process.platform}-${process.arch}`
 

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { Client, type KubernetesObject } from '../../lib/index.js'
-import { TestCluster, until } from './cluster.js'
+import { TestCluster, until } from './cli-cluster-harness.js'
 
 t.setTimeout(0)
 

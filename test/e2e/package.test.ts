@@ -9,10 +9,10 @@ import { promisify } from 'node:util'
 import { Script } from 'node:vm'
 import t from 'tap'
 import { cacheName } from '../../build/bundles/code-cache-loader.js'
-import { kubectlPath } from '../../build/kubectl-layer.js'
+import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { deadLinks, existsIn, readMarkdownPages } from '../docs/links.js'
 import { skipUnlessLong } from '../long.js'
-import { kubectlEnv } from './cluster.js'
+import { kubectlEnv } from './cli-cluster-harness.js'
 import { installNodeJsRelease, listNodeJsReleases } from './nodejs-releases.js'
 
 const checkout = fileURLToPath(new URL('../../../', import.meta.url))

@@ -5,7 +5,7 @@ import * as net from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { skipUnlessLong } from '../long.js'
-import { TestCluster, until } from './cluster.js'
+import { TestCluster, until } from './cli-cluster-harness.js'
 
 if (skipUnlessLong) {
   t.plan(0, String(skipUnlessLong))

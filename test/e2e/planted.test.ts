@@ -19,7 +19,7 @@ t.setTimeout(0)
 t.jobs = 4 // An exploration spends most of its time waiting for an idle operator.
 
 t.test('explore finds the missing Secret, and names the write after which the operator was killed', async t => {
-  const operator = plantedOperators.find(({ name }) => name === 'second-secret') as PlantedOperator
+  const operator = plantedOperators.find(({ name }) => name === 'crash-skips-second-secret') as PlantedOperator
   const plan = 'kill:database:create:secrets:orders-ssl:1'
   const report = await explore({ steps: stepsOf(operator), crds, command: commandOf(operator), plans: [plan], patienceMs: 300, jobs: 1 })
   t.strictSame(

@@ -5,7 +5,7 @@ import t from 'tap'
 import { Client, type KubernetesObject, type RunningCluster, startCluster } from '../../lib/testing/index.js'
 import { Signer, signerCondition } from '../kubernetes/kinds/fixture-signer.js'
 import { skipUnlessLong } from '../long.js'
-import { until } from './cluster.js'
+import { until } from './cli-cluster-harness.js'
 
 const skip = skipUnlessLong
 

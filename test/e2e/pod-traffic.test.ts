@@ -3,7 +3,7 @@
 
 import t from 'tap'
 import { skipUnlessLong } from '../long.js'
-import { TestCluster, until } from './cluster.js'
+import { TestCluster, until } from './cli-cluster-harness.js'
 
 const skip = skipUnlessLong
 

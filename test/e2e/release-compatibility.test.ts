@@ -18,11 +18,11 @@ import { gunzipSync } from 'node:zlib'
 import { Etcd3 } from 'etcd3'
 import t, { type Test } from 'tap'
 import * as kabuki from '../../lib/index.js'
-import { kubernetesVersions, latestVersion } from '../../lib/kubernetes/gates/index.js'
+import { kubernetesVersions, latestVersion } from '../../lib/kubernetes/feature-gates/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
 import * as actors from '../../lib/user-actors/entry-point/index.js'
 import { skipUnlessLong } from '../long.js'
-import { command, portStart, runNode, TestCluster, until } from './cluster.js'
+import { command, portStart, runNode, TestCluster, until } from './cli-cluster-harness.js'
 
 const releasesDir = fileURLToPath(new URL('../../../test/e2e/released/', import.meta.url))
 const read = (file: string): Buffer => readFileSync(path.join(releasesDir, file))

@@ -6,7 +6,7 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import type { Test } from 'tap'
 import { readKubeconfig } from '../../lib/cluster/pki/kubeconfig.js'
-import { command, portStart, runNode, TestCluster, until } from './cluster.js'
+import { command, portStart, runNode, TestCluster, until } from './cli-cluster-harness.js'
 import { connectHttp2, requestOverHttp2 } from './raw-requests.js'
 
 const serviceRangeFlags = ['--service-cluster-ip-range', '10.96.0.0/16']

@@ -5,9 +5,9 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { chmodSync, existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
 import t from 'tap'
-import { kubectlPath } from '../../build/kubectl-layer.js'
+import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { skipUnlessLong } from '../long.js'
-import { command, kubectlEnv, node, type Output, portStart, run, runNode, until } from './cluster.js'
+import { command, kubectlEnv, node, type Output, portStart, run, runNode, until } from './cli-cluster-harness.js'
 
 const smallClusterArgs = ['--nodes', '0', '--stores', '1']
 

@@ -8,7 +8,7 @@ import * as path from 'node:path'
 import t from 'tap'
 import { SmallDisk } from '../io/disk/small-disk.js'
 import { skipUnlessLong } from '../long.js'
-import { command, type Output, runNode, TestCluster, until } from './cluster.js'
+import { command, type Output, runNode, TestCluster, until } from './cli-cluster-harness.js'
 import { Etcdctl, etcdctlSkipReason, findFreePortRange } from './etcdctl.js'
 
 const scratch = mkdtempSync(path.join(tmpdir(), 'kabuki-store-'))

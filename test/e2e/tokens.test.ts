@@ -3,7 +3,7 @@
 
 import * as path from 'node:path'
 import t from 'tap'
-import { TestCluster, until } from './cluster.js'
+import { TestCluster, until } from './cli-cluster-harness.js'
 
 const clientUrl = import.meta.resolve('@kubernetes/client-node')
 

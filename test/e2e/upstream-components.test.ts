@@ -6,7 +6,7 @@ import * as path from 'node:path'
 import t, { type Test } from 'tap'
 import { startCluster } from '../../lib/index.js'
 import { skipUnlessLong } from '../long.js'
-import { portStart, until } from './cluster.js'
+import { portStart, until } from './cli-cluster-harness.js'
 
 const missing = ['kube-scheduler', 'kube-controller-manager'].find(program => spawnSync(program, ['--version']).status !== 0)
 const skip = skipUnlessLong || (missing !== undefined && `${missing} is not on the PATH`)

@@ -8,7 +8,7 @@ import { machineListAt } from '../../lib/dashboard/views/index.js'
 import { Client } from '../../lib/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
 import { skipUnlessLong } from '../long.js'
-import { TestCluster, until } from './cluster.js'
+import { TestCluster, until } from './cli-cluster-harness.js'
 
 const skip = skipUnlessLong
 const example = 'examples/actors/budgets.ts'

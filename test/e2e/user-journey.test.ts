@@ -4,7 +4,7 @@
 import { get } from 'node:http'
 import { join } from 'node:path'
 import t from 'tap'
-import { TestCluster, until } from './cluster.js'
+import { TestCluster, until } from './cli-cluster-harness.js'
 import { assertGearResourceIntact, createGearResource } from './gear-custom-resource.js'
 
 const deployment = 'nginx'

@@ -12,7 +12,7 @@ import { readKubeconfig } from '../../lib/cluster/pki/kubeconfig.js'
 import type { ClusterStatus } from '../../lib/kubernetes/health/index.js'
 import type { Ref } from '../../lib/runtime/actor/index.js'
 import { skipUnlessLong } from '../long.js'
-import { command, portStart, runNode, until } from './cluster.js'
+import { command, portStart, runNode, until } from './cli-cluster-harness.js'
 import { connectHttp2, type Kubeconfig, requestOverHttp2 } from './raw-requests.js'
 import type { WatcherActorArgs, WatcherActorProtocol } from './watcher-actor.js'
 

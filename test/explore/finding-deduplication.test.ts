@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { learnReference, mergeIntoFindings, type RecordedRun, type Reference } from '../../lib/explore/analysis/index.js'
-import { RunScript } from './scripted-run.js'
+import { RunScript } from './fake-run-builder.js'
 
 type Children = Record<string, object>
 /** The kind of defect, followed by the key of the affected child. */

@@ -11,7 +11,7 @@ import {
   type Reference,
   stateFingerprint
 } from '../../lib/explore/analysis/index.js'
-import { RunScript } from './scripted-run.js'
+import { RunScript } from './fake-run-builder.js'
 
 /**
  * Builds the run of an operator that creates two Secrets, annotates its widget and runs a command. `flaws` lists the

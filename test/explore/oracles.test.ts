@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { findAnomalies, lastStepMatchesReference, learnReference, type Plan } from '../../lib/explore/analysis/index.js'
-import { RunScript } from './scripted-run.js'
+import { RunScript } from './fake-run-builder.js'
 
 interface OracleCase {
   /** The fault plan. The default is a kill. */

@@ -4,8 +4,8 @@
 import t from 'tap'
 import { isLong } from '../long.js'
 import { bundle } from '../runtime/threads/bundle.js'
-import { type StackingHost, simulatedHost, threadsHost } from './stacking/hosts.js'
 import { FaultModel, hourMs, stepMs } from './stacking/model.js'
+import { type StackingHost, simulatedHost, threadsHost } from './stacking/simulator-and-thread-harnesses.js'
 
 const seedsOf = (count: number): number[] =>
   process.env.SEED === undefined ? Array.from({ length: count }, (_, index) => index + 1) : [Number(process.env.SEED)]

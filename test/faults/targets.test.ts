@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { catalogue, findFaultKind, type TargetType } from '../../lib/faults/index.js'
-import { affectedNames } from '../../lib/faults/messages.js'
+import { affectedNames } from '../../lib/faults/message-formatting.js'
 import { resolveTargets } from '../../lib/faults/targets/resolve.js'
 import { matchesGlob } from '../../lib/runtime/std/index.js'
 import { topology } from './fake-cluster.js'

@@ -4,8 +4,8 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import t from 'tap'
-import type { LogRotation } from '../../lib/io/named-files/index.js'
-import { createNamedFilesPort } from '../../lib/io/named-files/node/port.js'
+import type { LogRotation } from '../../lib/io/config-and-log-files/index.js'
+import { createNamedFilesPort } from '../../lib/io/config-and-log-files/node/port.js'
 import { PortHarness } from './port-harness.js'
 
 const harness = await PortHarness.start('named-files', async () => createNamedFilesPort, {})

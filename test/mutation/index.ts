@@ -7,13 +7,13 @@ import { authMutations } from './mutations/auth.js'
 import { controllerMutations } from './mutations/controllers.js'
 import { diskMutations } from './mutations/disk.js'
 import { leaseMutations } from './mutations/lease.js'
-import { logMutations } from './mutations/log.js'
 import { managedKindMutations } from './mutations/managed-kinds.js'
 import { membershipMutations } from './mutations/membership.js'
 import { mvccMutations } from './mutations/mvcc.js'
 import { raftMutations } from './mutations/raft.js'
 import { storeMutations } from './mutations/store.js'
 import { watchMutations } from './mutations/watch.js'
+import { logMutations } from './mutations/write-ahead-log.js'
 
 export const mutations: readonly Mutation[] = [
   ...raftMutations,

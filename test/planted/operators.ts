@@ -22,27 +22,39 @@ export interface PlantedOperator {
 }
 
 export const plantedOperators: readonly PlantedOperator[] = [
-  { name: 'second-secret', language: 'typescript', steps: 'one', plans: 'kill:*', finding: 'missing:secret:default/orders-ssl-internal' },
-  { name: 'forgotten-restart', language: 'typescript', steps: 'configure', plans: 'kill:*', finding: 'kept:pod' },
   {
-    name: 'refused-shrink',
+    name: 'crash-skips-second-secret',
+    language: 'typescript',
+    steps: 'one',
+    plans: 'kill:*',
+    finding: 'missing:secret:default/orders-ssl-internal'
+  },
+  { name: 'crash-skips-pod-restart', language: 'typescript', steps: 'configure', plans: 'kill:*', finding: 'kept:pod' },
+  {
+    name: 'never-scales-down',
     language: 'typescript',
     steps: 'grow-and-shrink',
     plans: 'down:*',
     finding: 'differs:statefulset:default/orders:spec.replicas'
   },
-  { name: 'blind-retry', language: 'typescript', steps: 'one', plans: 'lose:*', finding: 'extra:pod' },
-  { name: 'hopeful-create', language: 'typescript', steps: 'one', plans: 'lose-late:*', finding: 'extra:pod' },
-  { name: 'unread-password', language: 'typescript', steps: 'configure', plans: 'read:*', finding: 'renewed:secret' },
-  { name: 'dropped-conflict', language: 'typescript', steps: 'configure', plans: 'conflict:*', finding: 'differs:configmap' },
-  { name: 'renamed-child', language: 'typescript', steps: 'configure', plans: 'upgrade:*', finding: 'extra:configmap:default/orders' },
-  { name: 'stamped-pods', language: 'typescript', steps: 'one', plans: 'upgrade:*', finding: 'restarted:pod:default/orders-N' },
+  { name: 'retry-creates-duplicate', language: 'typescript', steps: 'one', plans: 'lose:*', finding: 'extra:pod' },
+  { name: 'stale-cache-duplicate-pod', language: 'typescript', steps: 'one', plans: 'lose-late:*', finding: 'extra:pod' },
+  { name: 'read-error-overwrites-password', language: 'typescript', steps: 'configure', plans: 'read:*', finding: 'renewed:secret' },
+  { name: 'ignores-write-conflict', language: 'typescript', steps: 'configure', plans: 'conflict:*', finding: 'differs:configmap' },
+  {
+    name: 'upgrade-orphans-configmap',
+    language: 'typescript',
+    steps: 'configure',
+    plans: 'upgrade:*',
+    finding: 'extra:configmap:default/orders'
+  },
+  { name: 'upgrade-restarts-pods', language: 'typescript', steps: 'one', plans: 'upgrade:*', finding: 'restarted:pod:default/orders-N' },
   { name: 'stale-label', language: 'typescript', steps: 'relabel', plans: 'update:*', finding: 'left-behind:configmap' },
-  { name: 'ignored-update', language: 'typescript', steps: 'configure', plans: 'update:*', finding: 'not-applied:configmap' },
-  { name: 'absent-schedule', language: 'typescript', steps: 'one', plans: 'field:*', finding: 'crash' },
-  { name: 'no-recovery', language: 'typescript', steps: 'one', plans: 'field:*', finding: 'unrecovered:statefulset' },
-  { name: 'deaf-watch', language: 'typescript', steps: 'configure', plans: 'break:*', finding: 'deaf' },
-  { name: 'deposed-leader', language: 'typescript', steps: 'configure', plans: 'leader:*', finding: 'two-leaders' },
+  { name: 'never-updates-configmap', language: 'typescript', steps: 'configure', plans: 'update:*', finding: 'not-applied:configmap' },
+  { name: 'crashes-on-optional-field', language: 'typescript', steps: 'one', plans: 'field:*', finding: 'crash' },
+  { name: 'stuck-on-unready-pods', language: 'typescript', steps: 'one', plans: 'field:*', finding: 'unrecovered:statefulset' },
+  { name: 'watch-never-reconnects', language: 'typescript', steps: 'configure', plans: 'break:*', finding: 'deaf' },
+  { name: 'ignores-lost-lease', language: 'typescript', steps: 'configure', plans: 'leader:*', finding: 'two-leaders' },
   { name: 'interrupted-resize', language: 'go', steps: 'expand', plans: 'kill:*', finding: 'differs:persistentvolumeclaim' },
   { name: 'stale-resize', language: 'go', steps: 'expand', plans: 'old-list:*', finding: 'deleted:statefulset' },
   { name: 'set-by-name', language: 'go', steps: 'one', plans: 'old-list:*', finding: 'deleted:statefulset' },
@@ -53,8 +65,8 @@ export const plantedOperators: readonly PlantedOperator[] = [
   { name: 'late-phase', language: 'python', steps: 'shrink', plans: 'kill:*', finding: 'extra:persistentvolumeclaim' },
   { name: 'stale-switch', language: 'python', steps: 'tls', plans: 'old-list:*', finding: 'deleted:secret' },
   { name: 'unseen-termination', language: 'python', steps: 'shrink-and-grow', plans: 'gap:*', finding: 'extra:persistentvolumeclaim' },
-  { name: 'endless-watch', language: 'typescript', steps: 'one', plans: 'silent:*', finding: 'no-watch-timeout', clock: true },
-  { name: 'eager-refresh', language: 'typescript', steps: 'one', plans: 'rest:*', finding: 'loop:secret', clock: true },
+  { name: 'watch-without-timeout', language: 'typescript', steps: 'one', plans: 'silent:*', finding: 'no-watch-timeout', clock: true },
+  { name: 'refreshes-token-every-resync', language: 'typescript', steps: 'one', plans: 'rest:*', finding: 'loop:secret', clock: true },
   { name: 'early-renewal', language: 'go', steps: 'one', plans: 'rest:*', finding: 'lost-at-rest:pod', clock: true }
 ]
 

@@ -16,7 +16,7 @@ export const ownProcessPrefixes = [
   'e2e/',
   'mutation/',
   'tidy.test.js',
-  'kubernetes/kubelet/real-host.test.js',
+  'kubernetes/kubelet/node-on-threads.test.js',
   'containers/contract/'
 ]
 

@@ -57,8 +57,8 @@ const protocols = {
   ...port('control'),
   ...port('crypto'),
   ...port('disk'),
-  ...port('folders'),
-  ...port('named-files'),
+  ...port('driver-directories'),
+  ...port('config-and-log-files'),
   ...port('text-files'),
   ...port('process'),
   ...port('resources'),
@@ -79,15 +79,20 @@ const nodeImplementations: Record<string, Folder> = {
   ...nodePort('control'),
   ...nodePort('crypto', 'crypto/node/x509', ['@noble/ciphers']),
   ...nodePort('disk'),
-  ...nodePort('folders'),
-  ...nodePort('named-files'),
+  ...nodePort('driver-directories'),
+  ...nodePort('config-and-log-files'),
   ...nodePort('text-files'),
   ...nodePort('process'),
   ...nodePort('resources'),
   ...nodePort('trace'),
   ...nodePort('sockets', 'network'),
   ...nodePort('dns', 'network sockets sockets/node'),
-  ...nodePort('http', 'network sockets namespace/node', ['ws'], 'chunked-bytes body-queue idle-gc exchange upgrade-offer http2 streams'),
+  ...nodePort(
+    'http',
+    'network sockets namespace/node',
+    ['ws'],
+    'chunked-bytes large-body-limiter idle-gc exchange decline-upgrade http2 streams'
+  ),
   ...nodePort('grpc', 'network'),
   'lib/io/grpc/client': { imports: [...base, 'lib/io/grpc'], node: true },
   ...nodePort('grpc-client', 'grpc grpc/client network'),
@@ -97,7 +102,7 @@ const nodeImplementations: Record<string, Folder> = {
 
 const ports = [...base, ...Object.keys(protocols)]
 const realPorts = [...ports, 'lib/runtime/threads', ...Object.keys(nodeImplementations)]
-const api = of('kubernetes', 'gates names object usage kinds')
+const api = of('kubernetes', 'feature-gates names object usage kinds')
 const component = [...ports, ...api, ...of('kubernetes', 'network volumes devices client')]
 const state = of('store', 'storage mvcc member')
 
@@ -113,7 +118,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [...base, 'lib/runtime/trace'],
     packages: ['comlink', 'msgpackr', 'nanoid', 'piscina'],
     node: true,
-    parts: 'clocks disk control-protocol links trace preloads remote-calls main'.split(' '),
+    parts: 'clocks disk control-protocol links trace strip-preload-options remote-calls main'.split(' '),
     partsShareTypes: true
   },
 
@@ -130,16 +135,16 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/store/etcd': { imports: [...ports, 'lib/runtime/protobuf', ...state] },
   'lib/store/etcd-storage': { imports: [...ports, 'lib/runtime/protobuf', 'lib/store/storage'] },
 
-  'lib/kubernetes/gates': { imports: ['lib/runtime/std'] },
+  'lib/kubernetes/feature-gates': { imports: ['lib/runtime/std'] },
   'lib/kubernetes/names': { imports: [] },
-  'lib/kubernetes/object': { imports: ['lib/runtime/std'], types: ['lib/kubernetes/gates'] },
+  'lib/kubernetes/object': { imports: ['lib/runtime/std'], types: ['lib/kubernetes/feature-gates'] },
   'lib/kubernetes/yaml': { imports: ['lib/runtime/std', 'lib/kubernetes/object'], packages: ['yaml'] },
-  'lib/kubernetes/cel': { imports: ['lib/runtime/std', ...of('kubernetes', 'gates object')], packages: ['re2js'] },
+  'lib/kubernetes/cel': { imports: ['lib/runtime/std', ...of('kubernetes', 'feature-gates object')], packages: ['re2js'] },
   'lib/kubernetes/openapi': { imports: ['lib/runtime/std', 'lib/runtime/protobuf', ...of('kubernetes', 'names object')] },
   'lib/kubernetes/exec': { imports: ['lib/kubernetes/object'] },
   'lib/kubernetes/usage': { imports: ['lib/kubernetes/object'] },
   'lib/kubernetes/kinds': {
-    imports: ['lib/runtime/std', ...of('kubernetes', 'gates names object usage cel')],
+    imports: ['lib/runtime/std', ...of('kubernetes', 'feature-gates names object usage cel')],
     packages: ['re2js']
   },
   'lib/kubernetes/network': { imports: ports },
@@ -148,7 +153,10 @@ export const layout: Readonly<Record<string, Folder>> = {
     types: ['lib/runtime/trace', 'lib/kubernetes/network']
   },
   'lib/kubernetes/volumes': { imports: ['lib/runtime/std', 'lib/kubernetes/object'], types: ['lib/kubernetes/kinds'] },
-  'lib/kubernetes/devices': { imports: ['lib/runtime/std', ...of('kubernetes', 'gates object cel')], types: ['lib/kubernetes/kinds'] },
+  'lib/kubernetes/devices': {
+    imports: ['lib/runtime/std', ...of('kubernetes', 'feature-gates object cel')],
+    types: ['lib/kubernetes/kinds']
+  },
   'lib/kubernetes/network/ingress-router/node': { imports: [...realPorts, 'lib/kubernetes/network'], node: true },
   'lib/kubernetes/client': { imports: [...base, ...api] },
   'lib/kubernetes/apiserver': {
@@ -158,12 +166,12 @@ export const layout: Readonly<Record<string, Folder>> = {
     parts: [
       ...['context', 'resources', 'storage', 'remote', 'authentication', 'request', 'authorization', 'audit', 'flowcontrol', 'aggregation'],
       ...['crd', 'apply', 'real-nodes', 'admission', 'verbs', 'subresources', 'virtual', 'monitoring', 'discovery', 'bootstrap', 'filters'],
-      ...['faults', 'options', 'components']
+      ...['faults', 'options', 'component-wiring']
     ]
   },
   'lib/kubernetes/scheduler': {
     imports: component,
-    parts: ['framework', 'dra', 'volumes', 'cache', 'plugins', 'queue', 'config', 'schedule', 'extenders', 'pre-bind', 'loop'],
+    parts: ['framework', 'dra', 'volumes', 'cache', 'plugins', 'queue', 'config', 'filter-and-score', 'extenders', 'pre-bind', 'loop'],
     partsShareTypes: true // Plugins receive the cache, which in turn uses the framework's types.
   },
   // Controllers use the scheduler's code to find the nodes that a pod fits on.
@@ -173,13 +181,13 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [...component, 'lib/runtime/protobuf', ...of('kubernetes', 'yaml scheduler')],
     parts: [
       ...[
-        'runtime-config',
-        'runtime',
+        'sandbox-and-container-config',
+        'container-runtime-interface',
         'container-view',
         'crash-back-off',
-        'pod-plan',
+        'pod-sync-plan',
         'pod-faults',
-        'pod-host',
+        'pod-worker-dependencies',
         'status',
         'inputs',
         'probes',
@@ -203,13 +211,13 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/containers/shell': { imports: ports, types: ['lib/kubernetes/kubelet'] },
   'lib/containers/directories': { imports: ['lib/runtime/std', 'lib/runtime/threads'], types: ['lib/kubernetes/kubelet'], node: true },
-  'lib/containers/program': { imports: ports, types: ['lib/kubernetes/kubelet'] },
-  'lib/containers/program/node': {
-    imports: [...realPorts, ...of('containers', 'program directories')],
+  'lib/containers/host-program': { imports: ports, types: ['lib/kubernetes/kubelet'] },
+  'lib/containers/host-program/node': {
+    imports: [...realPorts, ...of('containers', 'host-program directories')],
     types: ['lib/kubernetes/kubelet'],
     node: true
   },
-  'lib/containers/module': { imports: ports, types: ['lib/kubernetes/kubelet'] },
+  'lib/containers/js-module': { imports: ports, types: ['lib/kubernetes/kubelet'] },
   'lib/containers/filesystem': {
     imports: [...base, 'lib/runtime/threads', ...of('containers', 'shell directories')],
     types: ['lib/kubernetes/kubelet'],
@@ -220,20 +228,23 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [...realPorts, 'lib/kubernetes/network', ...of('containers', 'shell filesystem')],
     types: ['lib/kubernetes/kubelet'],
     packages: ['just-bash', 're2js'],
-    parts: ['system', 'input', 'terminal', 'programs', 'language'],
+    parts: ['system', 'client-stdin', 'terminal', 'programs', 'language'],
     partsShareTypes: true,
     node: true
   },
-  'lib/containers/module/node': {
-    imports: [...realPorts, ...of('containers', 'module program/node')],
+  'lib/containers/js-module/node': {
+    imports: [...realPorts, ...of('containers', 'js-module host-program/node')],
     types: ['lib/kubernetes/kubelet'],
     node: true
   },
-  'lib/containers/images': { imports: [...component, ...of('containers', 'registry shell program')], types: ['lib/kubernetes/kubelet'] },
+  'lib/containers/images': {
+    imports: [...component, ...of('containers', 'registry shell host-program')],
+    types: ['lib/kubernetes/kubelet']
+  },
   'lib/containers/runtime': { imports: [...component, 'lib/containers/registry'], types: ['lib/kubernetes/kubelet'] },
   'lib/containers/runtime/node': { imports: [...realPorts, ...of('containers', 'runtime directories')], node: true },
   'lib/containers/stand-in': {
-    imports: [...component, 'lib/kubernetes/kubelet', ...of('containers', 'runtime shell program module images')]
+    imports: [...component, 'lib/kubernetes/kubelet', ...of('containers', 'runtime shell host-program js-module images')]
   },
   'lib/containers/simulated': { imports: [...component, 'lib/kubernetes/kubelet'] },
   'lib/containers/node-runtimes': {
@@ -258,7 +269,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
 
   'lib/topology': {
-    imports: [...base, ...of('kubernetes', 'gates names network')],
+    imports: [...base, ...of('kubernetes', 'feature-gates names network')],
     types: [
       'lib/runtime/supervisor',
       'lib/io/sockets',
@@ -287,7 +298,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/chaos/experiment': {
     imports: [
       ...of('runtime', 'std'),
-      ...of('kubernetes', 'gates object yaml health client'),
+      ...of('kubernetes', 'feature-gates object yaml health client'),
       'lib/faults',
       'lib/junit',
       'lib/chaos/probe'
@@ -311,12 +322,15 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
 
   'lib/user-actors/entry-point': { imports: base },
-  'lib/user-actors/steps': { imports: base, types: ['lib/runtime/sim', 'lib/faults/sim'] },
+  'lib/user-actors/fault-steps': { imports: base, types: ['lib/runtime/sim', 'lib/faults/sim'] },
   'lib/user-actors': {
-    imports: [...base, 'lib/io/disk', 'lib/faults', 'lib/faults/sim', 'lib/checkers', ...of('user-actors', 'entry-point steps')],
+    imports: [...base, 'lib/io/disk', 'lib/faults', 'lib/faults/sim', 'lib/checkers', ...of('user-actors', 'entry-point fault-steps')],
     types: ['lib/runtime/sim']
   },
-  'lib/user-actors/search': { imports: [...base, 'lib/faults', 'lib/user-actors', 'lib/user-actors/steps'], types: ['lib/runtime/sim'] },
+  'lib/user-actors/search': {
+    imports: [...base, 'lib/faults', 'lib/user-actors', 'lib/user-actors/fault-steps'],
+    types: ['lib/runtime/sim']
+  },
   'lib/user-actors/controller': {
     imports: [...base, ...of('kubernetes', 'object client'), 'lib/user-actors'],
     types: ['lib/kubernetes/controllers', 'lib/user-actors/entry-point']
@@ -356,7 +370,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/faults',
       'lib/faults/sim',
       'lib/user-actors',
-      'lib/user-actors/steps',
+      'lib/user-actors/fault-steps',
       ...of('dashboard', 'cluster-history actions manifests')
     ],
     types: ['lib/chaos/experiment']
@@ -391,7 +405,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('runtime', 'supervisor protobuf'),
       ...of('store', 'storage raft member etcd etcd-storage'),
       ...of('kubernetes', 'apiserver controllers scheduler kubelet proxy fabric'),
-      ...of('containers', 'runtime pod-network runc shell program module images stand-in node-runtimes'),
+      ...of('containers', 'runtime pod-network runc shell host-program js-module images stand-in node-runtimes'),
       'lib/chaos/probe',
       'lib/user-actors/controller',
       'lib/dashboard/live',
@@ -402,7 +416,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/simulation/experiment': {
     imports: [
       ...base,
-      ...of('kubernetes', 'gates health client kubelet'),
+      ...of('kubernetes', 'feature-gates health client kubelet'),
       'lib/faults',
       'lib/faults/sim',
       'lib/chaos/probe',
@@ -415,14 +429,14 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/simulation/node': {
     imports: [
       ...of('runtime', 'actor threads'),
-      ...of('kubernetes', 'gates health client controllers'),
+      ...of('kubernetes', 'feature-gates health client controllers'),
       'lib/io/resources/node',
       'lib/faults/sim',
       'lib/chaos/probe',
       'lib/workloads',
       'lib/chaos/experiment',
       'lib/user-actors',
-      ...of('user-actors', 'steps search'),
+      ...of('user-actors', 'fault-steps search'),
       'lib/dashboard/cluster-history',
       'lib/topology',
       'lib/simulation/experiment',
@@ -458,8 +472,8 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...realPorts,
       'lib/runtime/protobuf',
       ...of('store', 'wal member etcd-storage'),
-      ...of('kubernetes', 'gates names object health network network/ingress-router/node'),
-      ...of('containers', 'registry program pod-network/node runtime/node runc/node shell/node program/node module/node'),
+      ...of('kubernetes', 'feature-gates names object health network network/ingress-router/node'),
+      ...of('containers', 'registry host-program pod-network/node runtime/node runc/node shell/node host-program/node js-module/node'),
       'lib/faults',
       'lib/faults/threads',
       'lib/chaos/probe',
@@ -475,7 +489,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'actors'
     ],
     parts:
-      'command-line bundle-urls socket-lock loopback-ranges free-port data-dir added-controllers added-images stored-cluster host-resources pki cluster-options members start api-requests faults control objects backup'.split(
+      'format-shell-command bundle-urls socket-lock loopback-ranges free-port data-dir added-controllers added-images read-cluster-metadata reserved-host-resources pki cluster-options members start root-api-client faults control kabuki-api-objects backup'.split(
         ' '
       ),
     partsShareTypes: true, // The handlers of the control socket import the types that they need from any part.
@@ -539,7 +553,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/seed-search',
       'lib/chaos/runner',
       'lib/user-actors',
-      ...of('user-actors', 'node controller threads steps search'),
+      ...of('user-actors', 'node controller threads fault-steps search'),
       ...of('dashboard', 'cluster-history stream playground views'),
       'lib/topology',
       'lib/simulation/node',
@@ -600,7 +614,7 @@ export const otherEntryPoints: Readonly<Record<string, { readonly files: readonl
   'lib/dashboard/web': { files: [], reason: 'the dashboard is bundled for browsers and never imported' },
   'lib/simulation/web': { files: [], reason: 'workers are bundled for browsers and never imported' },
   build: {
-    files: ['images/registry', 'kubectl-layer', 'lab/index'],
+    files: ['images/registry', 'kubectl-helm-binaries', 'lab/index'],
     reason: 'benchmarks use the same programs, images and machines as tests'
   },
   examples: { files: [], reason: 'examples are never imported' },
@@ -639,7 +653,7 @@ export interface Exception {
 
 export const bannedExceptions: readonly Exception[] = [
   {
-    file: 'lib/user-actors/globals.ts',
+    file: 'lib/user-actors/forbidden-globals.ts',
     words: ['Date', 'globalThis'],
     reason: 'it creates the replacements for these globals in a user’s code'
   },

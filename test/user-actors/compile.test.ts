@@ -1,7 +1,7 @@
 // Tests compiling a user's file and its imports, and that errors give the file and line.
 
 import t from 'tap'
-import { actorsImport, loadSource, stripTempDir } from './fixture-systems.js'
+import { actorsImport, loadSource, stripTempDir } from './fixture-run-user-files.js'
 
 const idle = 'const idle = { init() {}, on: {} };'
 const defaultExport = (fields = '', machines = '{ a: { idle: start(idle) } }'): string =>

@@ -5,7 +5,7 @@ import t from 'tap'
 import { supervisorOf } from '../../actors/supervisor.js'
 import { loadSystem, simulate } from '../../lib/user-actors/index.js'
 import { compile, importCompiled } from '../../lib/user-actors/node/index.js'
-import { command, runNode } from '../e2e/cluster.js'
+import { command, runNode } from '../e2e/cli-cluster-harness.js'
 import { isLong, skipUnlessLong } from '../long.js'
 
 const findingSeedsMax = 36

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { RunChecker, type RunEvent } from '../../lib/user-actors/index.js'
-import { actorsImport, loadSource } from './fixture-systems.js'
+import { actorsImport, loadSource } from './fixture-run-user-files.js'
 
 const systemOf = (fields: string) =>
   loadSource(`${actorsImport} const idle = start({ init() {}, on: {} })

@@ -6,7 +6,7 @@ import { isFault } from '../../lib/dashboard/actions/index.js'
 import { formatLink, type PlaygroundLink, readLink } from '../../lib/dashboard/playground/index.js'
 import { SimulatedCluster } from '../../lib/faults/sim/index.js'
 import { createSimulatedActors, faultNames, generateFaultSchedule } from '../../lib/user-actors/index.js'
-import { loadSource, registerSource, simulateSeed } from './fixture-systems.js'
+import { loadSource, registerSource, simulateSeed } from './fixture-run-user-files.js'
 
 const seeds = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1)
 const crashes = ['kill', 'fail-disk', 'fill-disk', 'slow-disk']

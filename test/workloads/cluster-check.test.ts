@@ -1,7 +1,6 @@
 // Tests the whole-cluster checks on small histories, with and without a violation.
 
 import t from 'tap'
-import type { ClusterHistory } from '../../lib/workloads/cluster/history.js'
 import {
   checkClusterInvariants,
   checkGarbageCollection,
@@ -10,6 +9,7 @@ import {
   replicaCountGuarantee
 } from '../../lib/workloads/cluster/invariants/index.js'
 import { checkQuotas, findPolicyProblems, type PolicyState, quotaGuarantee } from '../../lib/workloads/cluster/policy-objects.js'
+import type { ClusterHistory } from '../../lib/workloads/cluster/store-change-history.js'
 
 /**
  * Either the ReplicaSet with this UID requests a number of replicas ('asks'), or one of its pods starts running

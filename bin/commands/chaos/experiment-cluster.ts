@@ -8,8 +8,8 @@ import type { ClusterOptions } from '../../../lib/cluster/index.js'
 import { type StartOptions, startCluster } from '../../../lib/testing/index.js'
 import { defaultClusterConfig } from '../../../lib/topology/index.js'
 import { describeError } from '../../output.js'
-import { readStartOptions } from '../up/start-options.js'
-import { remoteTarget, startTarget } from './target.js'
+import { readStartOptions } from '../up/start-cluster-options.js'
+import { remoteTarget, startTarget } from './target-cluster.js'
 
 /** This fails to compile if an option of `startCluster` has no row in lib/chaos/experiment/cluster-options.ts. */
 type FileOptions<Names extends ClusterOptionName = keyof StartOptions> = Pick<StartOptions, Names & keyof StartOptions>

@@ -20,14 +20,14 @@ import { runOnThreads } from '../../../lib/chaos/runner/index.js'
 import { advanceClockInSteps } from '../../../lib/cluster/index.js'
 import { loadSimulatedExperiment } from '../../../lib/simulation/node/index.js'
 import { TraceFile } from '../../format/trace-file.js'
-import { Interruption } from '../../interruption.js'
+import { Interruption } from '../../interrupt-signals.js'
 import { describeError, exitWhenWritten, printError, write } from '../../output.js'
 import { Progress } from '../../progress.js'
-import { readOptionFile } from '../../settings/file-text.js'
+import { readOptionFile } from '../../settings/read-option-file.js'
 import type { CommandOptions } from '../control-client.js'
 import { downloadTrace } from '../trace.js'
 import { startExperimentCluster, validateCluster } from './experiment-cluster.js'
-import { findOrStartTarget } from './target.js'
+import { findOrStartTarget } from './target-cluster.js'
 
 export interface ExperimentOptions extends CommandOptions {
   readonly seed?: number

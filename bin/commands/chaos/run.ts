@@ -9,11 +9,11 @@ import { warningLine } from '../../../lib/faults/index.js'
 import { formatDuration, wrapText } from '../../../lib/runtime/std/index.js'
 import { formatTable } from '../../format/table.js'
 import { writeTrace } from '../../format/trace-file.js'
-import { Interruption } from '../../interruption.js'
+import { Interruption } from '../../interrupt-signals.js'
 import { printError, write } from '../../output.js'
 import { Progress } from '../../progress.js'
 import type { CommandOptions } from '../control-client.js'
-import { findOrStartTarget } from './target.js'
+import { findOrStartTarget } from './target-cluster.js'
 
 export interface ChaosRunOptions extends CommandOptions {
   readonly for: number

@@ -18,7 +18,7 @@ export function defineAdd(image: Command): void {
     .option('--trust-pods', 'allow any command, variable and exec; anyone who can create a pod gets all your permissions')
     .addOption(dataDirOption())
     .addOption(outputOption())
-    .action(async (name, command, options) => (await import('./programs.js')).addProgram(name, command, options))
+    .action(async (name, command, options) => (await import('./host-program-images.js')).addProgram(name, command, options))
 }
 
 function parseEnvVariable(text: string, previous: Env = {}): Env {

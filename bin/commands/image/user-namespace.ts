@@ -6,7 +6,7 @@ import * as fs from 'node:fs'
 import { addAbortSignal } from 'node:stream'
 import { ImageStore } from '../../../lib/containers/image-store/node/index.js'
 import { unshare } from '../../../lib/io/namespace/node/index.js'
-import { Interruption } from '../../interruption.js'
+import { Interruption } from '../../interrupt-signals.js'
 import { describeError } from '../../output.js'
 import { Progress } from '../../progress.js'
 

@@ -3,8 +3,8 @@
 import * as path from 'node:path'
 import { freePort } from '../../../lib/cluster/index.js'
 import { readLink } from '../../../lib/dashboard/playground/index.js'
-import { openBrowser } from '../../browser.js'
-import { Interruption } from '../../interruption.js'
+import { Interruption } from '../../interrupt-signals.js'
+import { openBrowser } from '../../open-browser.js'
 import { write } from '../../output.js'
 import { playgroundSite, serveSite, traceName, writeSite } from './static-site.js'
 
@@ -25,7 +25,7 @@ export async function playground(source: string | undefined, linkArgument: strin
     throw new Error(`the second argument must be a link, after a system's .ts or .js file: kabuki playground system.ts '#seed=7'`)
   const trace = link === undefined ? traceOrLink : undefined
   const urlSuffix = urlSuffixOf(trace, link, options.seed)
-  const site = system === undefined ? playgroundSite(trace) : await (await import('./system-site.js')).systemSite(system, link)
+  const site = system === undefined ? playgroundSite(trace) : await (await import('./user-actors-site.js')).systemSite(system, link)
   const print = (data: object, text: string): void => write(options.output === 'json' ? `${JSON.stringify(data, null, 2)}\n` : `${text}\n`)
   if (options.out !== undefined) {
     writeSite(site, options.out)

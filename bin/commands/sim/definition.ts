@@ -55,6 +55,6 @@ export const define = (command: Command): void =>
         if (file === undefined && fileOnlyFlag !== undefined)
           throw new Error(`--${fileOnlyFlag} only applies to your own actors: name their file`)
         if (file === undefined) return sim(options)
-        return (await import('./system.js')).simSystem(file, options, name => command.getOptionValueSource(name) === 'cli')
+        return (await import('./simulate-user-actors.js')).simSystem(file, options, name => command.getOptionValueSource(name) === 'cli')
       })
     )

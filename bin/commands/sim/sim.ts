@@ -32,7 +32,7 @@ import { TraceFile } from '../../format/trace-file.js'
 import { write } from '../../output.js'
 import { Progress } from '../../progress.js'
 import type { SimOutcome } from './junit.js'
-import { appendSearchRecord } from './search-record.js'
+import { appendSearchRecord } from './markdown-search-log.js'
 import { type FailureReport, formatSummary } from './summary.js'
 
 export interface SimOptions {

@@ -1,7 +1,7 @@
 // Reads the options for the API's certificates and addresses, and for which controllers run. They have upstream's names.
 
 import type { ClusterOptions } from '../../../lib/cluster/index.js'
-import { readOptionFile } from '../../settings/file-text.js'
+import { readOptionFile } from '../../settings/read-option-file.js'
 
 export interface ApiOptions {
   readonly advertiseAddress?: string

@@ -2,7 +2,7 @@
 
 import * as path from 'node:path'
 import { kabukiCommand, quoteShellArg } from '../../../lib/cluster/index.js'
-import { latestVersion } from '../../../lib/kubernetes/gates/index.js'
+import { latestVersion } from '../../../lib/kubernetes/feature-gates/index.js'
 import { controlMachineName } from '../../../lib/topology/index.js'
 
 export interface ConnectionInfo {

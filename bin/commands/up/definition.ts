@@ -20,7 +20,13 @@ import {
   switchesParser,
   timerMsMax
 } from '../../arguments.js'
-import { auditFlags, authenticationFlags, authorizationFlags, encryptionFlags, type SettingFlag } from '../../settings/flags.js'
+import {
+  auditFlags,
+  authenticationFlags,
+  authorizationFlags,
+  encryptionFlags,
+  type SettingFlag
+} from '../../settings/shared-apiserver-flags.js'
 import { etcdServers } from './etcd-options.js'
 
 const port = integerParser(1, 65535)

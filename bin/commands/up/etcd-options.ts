@@ -2,7 +2,7 @@
 
 import { InvalidArgumentError } from 'commander'
 import type { ClusterConfig } from '../../../lib/topology/index.js'
-import { readOptionFile } from '../../settings/file-text.js'
+import { readOptionFile } from '../../settings/read-option-file.js'
 
 export interface EtcdOptions {
   readonly etcdServers?: readonly string[]

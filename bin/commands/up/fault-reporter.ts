@@ -6,7 +6,7 @@ import { type Cluster, type FirstWrite, handleControlRequest, type LoggedAction 
 import { isSettled } from '../../../lib/dashboard/views/index.js'
 import type { FaultList } from '../../../lib/faults/index.js'
 import { FaultReportLines, milestoneLines, verdictLines } from '../../format/fault-report.js'
-import { StreamFollower } from '../chaos/stream-follower.js'
+import { StreamFollower } from '../chaos/dashboard-stream-follower.js'
 
 /** How long to keep following after the last fault. A dead node's pods are replaced after six minutes. */
 const followMsMax = 10 * 60_000

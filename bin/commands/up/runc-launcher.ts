@@ -3,7 +3,7 @@
 import { constants } from 'node:os'
 import { startInnerProcess } from '../../../lib/cluster/namespaces/index.js'
 import { writeError } from '../../output.js'
-import { runUserProgramOrReport } from '../../user-program.js'
+import { runUserProgramOrReport } from '../../run-with-kubeconfig.js'
 
 export async function upInNamespaces(program: readonly string[]): Promise<void> {
   const inner = await startInnerProcess(process.argv.slice(1), text => writeError(`warning: ${text}\n`))

@@ -1,10 +1,10 @@
 // Reads and validates the KubeSchedulerConfiguration of `--scheduler-config` before anything starts.
 
 import * as path from 'node:path'
-import { type GateConfig, gatesOf } from '../../../lib/kubernetes/gates/index.js'
+import { type GateConfig, gatesOf } from '../../../lib/kubernetes/feature-gates/index.js'
 import { parseSchedulerSettings, type UserPlugin } from '../../../lib/kubernetes/scheduler/index.js'
-import { invalidConfigError, readConfigFile } from '../../settings/config-file.js'
-import { readOptionFile } from '../../settings/file-text.js'
+import { invalidConfigError, readConfigFile } from '../../settings/parse-config-file.js'
+import { readOptionFile } from '../../settings/read-option-file.js'
 
 export function readSchedulerConfiguration(file: string, plugins: readonly UserPlugin[], choice?: GateConfig): unknown {
   const value = inlineTlsFiles(readConfigFile('scheduler-config', file), path.dirname(file))

@@ -3,8 +3,8 @@
 import { type ApiError, type ApiResult, formatQuery, type Resource, resourcePath } from '../../kubernetes/client/index.js'
 import { type ApiObject, evictionOf, isBeingDeleted, isDrained } from '../../kubernetes/object/index.js'
 import type { TracedObject } from '../../runtime/trace/index.js'
-import type { ObjectSelection } from './condition.js'
-import { type ApiCall, awaitResult, type ExperimentHost, ExperimentRunError, sleep, type Task } from './host.js'
+import { type ApiCall, awaitResult, type ExperimentHost, ExperimentRunError, sleep, type Task } from './cluster-interface.js'
+import type { ObjectSelection } from './expected-condition.js'
 
 interface ServedResource extends Resource {
   /** All the names by which an experiment may refer to the resource. */

@@ -7,6 +7,7 @@
 import { type ApiResult, isExpired } from '../../kubernetes/client/index.js'
 import { objectKey } from '../../kubernetes/object/index.js'
 import { describeApiError, type ExperimentApiClient, type ListedObjects, listPath } from './api-client.js'
+import { awaitResult, type ExperimentHost, ExperimentRunError, sleep, type Task } from './cluster-interface.js'
 import {
   type ComponentSelection,
   type ConditionItem,
@@ -14,8 +15,7 @@ import {
   type ExperimentCondition,
   evaluateCondition,
   type ObjectSelection
-} from './condition.js'
-import { awaitResult, type ExperimentHost, ExperimentRunError, sleep, type Task } from './host.js'
+} from './expected-condition.js'
 
 const pollIntervalMs = 100
 /** Watches are short, so that a watch on an unresponsive apiserver is soon replaced. */

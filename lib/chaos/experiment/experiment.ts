@@ -4,7 +4,7 @@ import type { Fault } from '../../faults/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
 import type { ClusterConfig } from '../../topology/index.js'
 import type { Probe, percentiles } from '../probe/index.js'
-import type { ExperimentCondition, ObjectSelection } from './condition.js'
+import type { ExperimentCondition, ObjectSelection } from './expected-condition.js'
 
 export interface Experiment {
   readonly file: string
@@ -15,7 +15,7 @@ export interface Experiment {
   readonly cluster: ExperimentClusterConfig | undefined
   /**
    * A note for the report. It is present if the experiment runs in an existing cluster although it specifies `cluster`
-   * (see `shared-cluster.ts`).
+   * (see `reuse-dashboard-cluster.ts`).
    */
   readonly sharedClusterNote?: string
   readonly manifests: readonly Manifest[]

@@ -5,13 +5,13 @@ import { type Fault, FaultError, type FaultTopology, faultKindOf, resolveTargets
 import { healthOf } from '../../kubernetes/health/index.js'
 import { firstNames, formatDuration } from '../../runtime/std/index.js'
 import { describeApiError, type ExperimentApiClient } from './api-client.js'
-import { type ConditionResult, isHealthy, type ObjectSelection } from './condition.js'
+import type { ExperimentProber } from './availability-prober.js'
+import { awaitResult, type ExperimentHost, ExperimentRunError, type Task } from './cluster-interface.js'
 import type { ConditionObserver } from './condition-observer.js'
+import { type ConditionResult, isHealthy, type ObjectSelection } from './expected-condition.js'
 import { type ActionStep, type Experiment, flattenSteps, type Manifest } from './experiment.js'
-import { awaitResult, type ExperimentHost, ExperimentRunError, type Task } from './host.js'
-import type { ExperimentProber } from './prober.js'
 import type { StepExecutor } from './step-executor.js'
-import { pathInFault } from './step-reader.js'
+import { pathInFault } from './step-parser.js'
 
 export interface ExperimentContext {
   readonly host: ExperimentHost

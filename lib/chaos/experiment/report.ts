@@ -4,7 +4,7 @@ import { warningLine } from '../../faults/index.js'
 import { formatDuration, wrapText } from '../../runtime/std/index.js'
 import { formatProbeReport, type ProbeReport } from '../probe/index.js'
 import type { ProbeWithBounds } from './experiment.js'
-import { formatBounds, isBounded, isWithin } from './value-readers.js'
+import { formatBounds, isBounded, isWithin } from './value-parsers.js'
 
 export interface ExperimentReport {
   /** `error` means that there is no verdict; `errors` says why. */

@@ -4,10 +4,10 @@ import type { FaultRecord, Injected } from '../../faults/index.js'
 import type { ApiResult } from '../../kubernetes/client/index.js'
 import { formatDuration, unreachable } from '../../runtime/std/index.js'
 import { describeApiError, type ExperimentApiClient, selectAll } from './api-client.js'
-import type { ConditionResult } from './condition.js'
+import { awaitResult, type ExperimentHost, ExperimentRunError, type PendingResult, sleep, type Task } from './cluster-interface.js'
 import type { ConditionObserver } from './condition-observer.js'
+import type { ConditionResult } from './expected-condition.js'
 import type { ActionStep, Manifest } from './experiment.js'
-import { awaitResult, type ExperimentHost, ExperimentRunError, type PendingResult, sleep, type Task } from './host.js'
 
 interface Injection {
   readonly step: Extract<ActionStep, { verb: 'fault' }>

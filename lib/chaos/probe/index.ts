@@ -1,10 +1,5 @@
 // Probes call a Service or run a command continuously during faults, and report what a client saw. This folder does no I/O.
 
-export { backendsOf } from './backends.js'
-export { type CallerNode, chooseCallerNode } from './caller-node.js'
-export { chooseCommandTarget, evaluateCommandResult } from './command.js'
-export { percentiles } from './latency.js'
-export { OutageTracker, type ProbeReport } from './outage-tracker.js'
 export {
   callsMin,
   failedCall,
@@ -17,8 +12,13 @@ export {
   probeTimeoutMs,
   timedOutCall,
   withBaseline
-} from './probe.js'
+} from './availability-probe.js'
+export { backendsOf } from './backend-pod-tracker.js'
+export { type CallerNode, chooseCallerNode } from './caller-node.js'
+export { percentiles } from './latency-histogram.js'
+export { OutageTracker, type ProbeReport } from './outage-tracker.js'
+export { chooseCommandTarget, evaluateCommandResult } from './pod-command-probe.js'
+export { pauseWarnings, policyWarnings, resolveProbePort, type ServiceView } from './probed-service-lookup.js'
 export { formatProbeReport } from './report.js'
-export { pauseWarnings, policyWarnings, resolveProbePort, type ServiceView } from './service.js'
 export { type ClientSockets, callService } from './service-call.js'
 export { SimulatedCalls, type SimulatedView } from './simulated-calls.js'

@@ -4,9 +4,9 @@
 // else the fault that ended last. Node and pod faults take precedence, because pods keep serving without a control plane.
 
 import { firstNames } from '../../runtime/std/index.js'
-import { type Backend, backendWarnings } from './backends.js'
-import { type Latency, LatencyHistogram } from './latency.js'
-import { type ProbeCallResult, probeIntervalMs } from './probe.js'
+import { type ProbeCallResult, probeIntervalMs } from './availability-probe.js'
+import { type Backend, backendWarnings } from './backend-pod-tracker.js'
+import { type Latency, LatencyHistogram } from './latency-histogram.js'
 
 export interface Outage {
   readonly atMs: number

@@ -5,8 +5,8 @@ import type { SocketsProtocol } from '../../io/sockets/index.js'
 import { clusterDomain } from '../../kubernetes/kinds/index.js'
 import { ask, type Failure, type Flow, type Ref } from '../../runtime/actor/index.js'
 import type { Random } from '../../runtime/std/index.js'
-import { failedCall, nonHttpStatus, type Probe, type ProbeCallResult, probeTimeoutMs, timedOutCall } from './probe.js'
-import { noEndpointMessage, noServiceMessage, readyAddresses, type ServiceView } from './service.js'
+import { failedCall, nonHttpStatus, type Probe, type ProbeCallResult, probeTimeoutMs, timedOutCall } from './availability-probe.js'
+import { noEndpointMessage, noServiceMessage, readyAddresses, type ServiceView } from './probed-service-lookup.js'
 
 export type ClientSockets = Ref<Pick<SocketsProtocol, 'dial' | 'fetch' | 'exchange'>>
 

@@ -7,9 +7,9 @@ import type { Container, EndpointSlice, Pod, Service } from '../../kubernetes/ki
 import { Balancer, type ProxyMode, rulesOf, serviceNameLabel } from '../../kubernetes/proxy/index.js'
 import { isRejecting, type LinkCondition, randomLinkDelayMs } from '../../runtime/actor/index.js'
 import type { Random } from '../../runtime/std/index.js'
-import { backendsOf } from './backends.js'
+import { failedCall, type Probe, type ProbeCallResult, probeTimeoutMs, timedOutCall } from './availability-probe.js'
+import { backendsOf } from './backend-pod-tracker.js'
 import { chooseCallerNode } from './caller-node.js'
-import { failedCall, type Probe, type ProbeCallResult, probeTimeoutMs, timedOutCall } from './probe.js'
 import {
   isHeadless,
   noEndpointMessage,
@@ -19,7 +19,7 @@ import {
   type ServiceView,
   servingContainerOf,
   targetPortOf
-} from './service.js'
+} from './probed-service-lookup.js'
 
 interface Route {
   readonly out: LinkCondition

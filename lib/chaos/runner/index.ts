@@ -2,11 +2,11 @@
 // reports a verdict.
 
 export { ApiConnection } from './api-connection.js'
+export type { ChaosRound } from './checked-fault-round.js'
 export { readAdminCredentials } from './credentials.js'
-export { runOnThreads } from './experiment-host.js'
 export { liveFaultKinds } from './fault-plan.js'
+export { runOnThreads } from './live-cluster-adapter.js'
 export { ObjectReader, toolHeaders } from './object-reader.js'
-export type { LiveProbe } from './prober.js'
-export type { ChaosRound } from './round.js'
-export { LiveRun } from './run.js'
+export { LiveRun } from './random-fault-loop.js'
+export type { LiveProbe } from './service-availability-prober.js'
 export type { TargetCluster } from './target-cluster.js'

@@ -2,7 +2,7 @@
 
 import { isIndeterminate } from '../../checkers/index.js'
 import type { ClusterStatus } from '../../kubernetes/health/index.js'
-import type { ChaosRound } from './round.js'
+import type { ChaosRound } from './checked-fault-round.js'
 
 export interface ChaosRunCounts {
   readonly operations: number

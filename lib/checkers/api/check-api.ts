@@ -3,11 +3,11 @@
 import { type ApiViolation, ApiViolations } from './guarantee.js'
 import type { ApiHistory } from './history.js'
 import { checkLists } from './lists.js'
-import { checkObjects } from './objects.js'
-import { checkReads } from './reads.js'
+import { checkObjects } from './object-version-consistency.js'
+import { checkApiWrites } from './optimistic-concurrency.js'
+import { checkReads } from './read-freshness.js'
 import { VersionIndex } from './version-index.js'
 import { checkApiWatches } from './watches.js'
-import { checkApiWrites } from './writes.js'
 
 /** `isSettled` means that the history ends with a period without failures, in which open watches could catch up. */
 export function checkApi(history: ApiHistory, isSettled: boolean): readonly ApiViolation[] {

@@ -1,6 +1,6 @@
 // Formats API operations, states and events as short lines for violation reports.
 
-import { formatTimeUs } from '../format.js'
+import { formatTimeUs } from '../format-store-operations.js'
 import type { ApiEvent, ApiOperation, ApiOutcome, ApiState, ApiWatchSession } from './history.js'
 import type { ObjectVersion } from './version-index.js'
 

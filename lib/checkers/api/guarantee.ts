@@ -2,7 +2,7 @@
 // Never reword a sentence: programs match the `guarantee` field, and `explore` derives the IDs of findings from it.
 
 import { addToMultimap } from '../../runtime/std/index.js'
-import { firstViolations } from '../guarantee.js'
+import { firstViolations } from '../store-guarantees.js'
 
 export const apiGuarantees = {
   agreement: 'an object at one resourceVersion is one state, whoever is shown it',

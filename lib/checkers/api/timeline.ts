@@ -1,6 +1,6 @@
 // Converts an API history to timeline items: requests become bars, and watch events become points.
 
-import { formatTimeUs } from '../format.js'
+import { formatTimeUs } from '../format-store-operations.js'
 import type { TimelineItem } from '../html-report/timeline.js'
 import { describeApiOperation, describeEvent, describeSession } from './format.js'
 import { type ApiHistory, type ApiOperation, type ApiWatch, type ApiWatchSession, isIndeterminate, isRejected } from './history.js'

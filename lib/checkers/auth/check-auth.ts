@@ -1,18 +1,18 @@
 // Checks that the store allowed, rejected and responded to each request according to the users and roles at that time.
 //
-// `state-graph.ts` derives the possible auth states from the responses, and `position-bounds.ts` finds the states in which an
+// `state-graph.ts` derives the possible auth states from the responses, and `operation-order-bounds.ts` finds the states in which an
 // operation may have taken effect. An operation is a violation only if it is wrong in all of those states. A change
 // with an unknown outcome counts as applied or not, whichever explains the history. An unknown token is not a
 // violation, because members forget tokens when they restart. Neither is `auth revision old`, which a member returns if
 // it looked up the permissions too early.
 
 import { getOwn } from '../../runtime/std/index.js'
-import { firstViolations, type Guarantee, guarantees, type Violation, violation } from '../guarantee.js'
+import { firstViolations, type Guarantee, guarantees, type Violation, violation } from '../store-guarantees.js'
 import { describeAuthOperation } from './format.js'
 import type { AuthAccess, AuthCaller, AuthChangeOperation, AuthHistory, AuthLogin, AuthOperation, AuthQueryOperation } from './history.js'
 import { rejectionCodeOf } from './history.js'
 import { type AuthState, applyAuthChange, isPermitted, isRoot } from './model.js'
-import { type AuthBounds, AuthPositionIndex } from './position-bounds.js'
+import { type AuthBounds, AuthPositionIndex } from './operation-order-bounds.js'
 import {
   type AcknowledgedAuthOperation,
   type AuthPosition,

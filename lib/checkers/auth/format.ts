@@ -1,6 +1,6 @@
 // Formats auth operations as short lines for violation reports.
 
-import { describeOutcome, formatTimeUs } from '../format.js'
+import { describeOutcome, formatTimeUs } from '../format-store-operations.js'
 import type { AuthCaller, AuthOperation } from './history.js'
 
 export function describeAuthOperation(operation: AuthOperation): string {

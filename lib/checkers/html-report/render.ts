@@ -4,7 +4,7 @@
 // The page is self-contained, has no scripts, and escapes all text from the history.
 
 import { toPrintable } from '../../runtime/std/index.js'
-import { formatTimeUs } from '../format.js'
+import { formatTimeUs } from '../format-store-operations.js'
 import { pageStyle } from './style.js'
 import {
   type AnyHistory,

@@ -6,7 +6,14 @@ import type { ApiHistory } from '../api/history.js'
 import { apiTimelineItems } from '../api/timeline.js'
 import { describeAuthOperation, describeAuthRequest } from '../auth/format.js'
 import type { AuthHistory, AuthOperation } from '../auth/history.js'
-import { describeEvents, describeOperation, describeRegister, describeRequest, describeWatch, formatTimeUs } from '../format.js'
+import {
+  describeEvents,
+  describeOperation,
+  describeRegister,
+  describeRequest,
+  describeWatch,
+  formatTimeUs
+} from '../format-store-operations.js'
 import { describeLeaseOperation, type LeaseHistory, type LeaseOperation } from '../lease/check-leases.js'
 import type { RegisterHistory, RegisterOperation } from '../register/history.js'
 import type { StoreHistory, StoreOperation, WatchRecord } from '../store/history.js'

@@ -7,8 +7,8 @@
 
 import type { Outcome } from '../../runtime/actor/index.js'
 import { addToMultimap } from '../../runtime/std/index.js'
-import { describeOutcome, formatTimeUs } from '../format.js'
-import { firstViolations, type Guarantee, guarantees, type Violation, violation } from '../guarantee.js'
+import { describeOutcome, formatTimeUs } from '../format-store-operations.js'
+import { firstViolations, type Guarantee, guarantees, type Violation, violation } from '../store-guarantees.js'
 
 interface LeaseInvocation {
   readonly client: string

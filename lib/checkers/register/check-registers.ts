@@ -1,10 +1,10 @@
 // Checks a register history one key at a time. A history is linearizable if the history of each key is (locality: Herlihy and Wing, 1990).
 
 import { addToMultimap } from '../../runtime/std/index.js'
-import { describeRegister } from '../format.js'
-import { firstViolations, guarantees, type Violation, violation } from '../guarantee.js'
+import { describeRegister } from '../format-store-operations.js'
+import { firstViolations, guarantees, type Violation, violation } from '../store-guarantees.js'
 import type { RegisterHistory, RegisterOperation } from './history.js'
-import { type RegisterSearchResult, registerStepsMax, searchRegister } from './search.js'
+import { type RegisterSearchResult, registerStepsMax, searchRegister } from './linearization-search.js'
 
 export interface RegistersVerdict {
   readonly violations: readonly Violation[]

@@ -1,7 +1,7 @@
 // Runs all checks on a history of store operations and watches.
 
-import { formatTimeUs } from '../format.js'
-import { guarantees, type Violation, violation } from '../guarantee.js'
+import { formatTimeUs } from '../format-store-operations.js'
+import { guarantees, type Violation, violation } from '../store-guarantees.js'
 import { findContradictions } from './contradictions.js'
 import type { StoreHistory, WatchRecord } from './history.js'
 import { checkOperations, searchStepsMax } from './linearizability.js'

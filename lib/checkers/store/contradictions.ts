@@ -6,8 +6,8 @@
 
 import { binarySearch, equalBytes } from '../../runtime/std/index.js'
 import type { StoreEvent, StoreKeyValue, StoreRange } from '../../store/storage/index.js'
-import { describeOperation, describeWatch, formatTimeUs } from '../format.js'
-import { firstViolations, type Guarantee, guarantees, type Violation, violation } from '../guarantee.js'
+import { describeOperation, describeWatch, formatTimeUs } from '../format-store-operations.js'
+import { firstViolations, type Guarantee, guarantees, type Violation, violation } from '../store-guarantees.js'
 import {
   executedOps,
   hasWritten,

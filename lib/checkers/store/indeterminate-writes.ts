@@ -6,8 +6,8 @@
 import { addToMultimap, binarySearch, toBinaryString } from '../../runtime/std/index.js'
 import type { StoreCompare, StoreEvent, StoreKeyValue, StoreOp, StorePut, StoreTxn } from '../../store/storage/index.js'
 import { comparesOf, possibleOpsOf, type StoreOperation, type TxnOperation } from './history.js'
-import { countBetween, isSingleKey, type KeyFacts, KeyFactsTable } from './key-facts.js'
 import { rangeContains, type StoreModel } from './model.js'
+import { countBetween, isSingleKey, type KeyFacts, KeyFactsTable } from './observed-key-states.js'
 import type { RevisionFloors } from './real-time-order.js'
 
 /** A write whose response was lost, so it may or may not have taken effect. */

@@ -7,8 +7,8 @@
 
 import { addToMultimap, assert } from '../../runtime/std/index.js'
 import type { StoreEvent, StoreKeyValue, StoreRange, StoreTxnResponse } from '../../store/storage/index.js'
-import { describeEvents, describeOperation, formatBriefly } from '../format.js'
-import { firstViolations, guarantees, type Violation, violation } from '../guarantee.js'
+import { describeEvents, describeOperation, formatBriefly } from '../format-store-operations.js'
+import { firstViolations, guarantees, type Violation, violation } from '../store-guarantees.js'
 import { type ChoicePoint, ChoiceStack, ConflictSet } from './backjumping.js'
 import {
   comparesOf,
@@ -24,7 +24,7 @@ import { type EquivalentWrites, IndeterminateWrites, type RevisionEvidence } fro
 import { StoreModel } from './model.js'
 import { ObservedPuts } from './observed-puts.js'
 import { checkRealTimeOrder, isAcknowledgedWrite, RevisionFloors, type SeenRevision, seenRevisionsOf } from './real-time-order.js'
-import { equalRangeResponses, equalTxnResponses, type RangeContents, readsPastRevision } from './responses.js'
+import { equalRangeResponses, equalTxnResponses, type RangeContents, readsPastRevision } from './response-comparison.js'
 import { classifyEventMismatch } from './watch.js'
 
 /** The limit on search steps. A step is a write considered for an unclaimed revision, or a revision replayed after a failed attempt. */

@@ -3,7 +3,7 @@
 
 import type { StoreKeyValue } from '../../store/storage/index.js'
 import { equalKeyValues, type StoreOperation } from './history.js'
-import { keyValuesOf } from './responses.js'
+import { keyValuesOf } from './response-comparison.js'
 
 const noKeys: ReadonlySet<string> = new Set()
 

@@ -2,8 +2,8 @@
 // must only never contradict real time.
 
 import { addToMultimap } from '../../runtime/std/index.js'
-import { describeOperation, describeWatch, formatTimeUs } from '../format.js'
-import { guarantees, type Violation, violation } from '../guarantee.js'
+import { describeOperation, describeWatch, formatTimeUs } from '../format-store-operations.js'
+import { guarantees, type Violation, violation } from '../store-guarantees.js'
 import { hasWritten, revisionOf, type StoreOperation, type WatchRecord } from './history.js'
 
 /** Records that at `atUs` a client knew that the store had reached `revision`. */

@@ -5,8 +5,8 @@
 import { binarySearch } from '../../runtime/std/index.js'
 import type { StoreKeyValue } from '../../store/storage/index.js'
 import type { IndeterminateWrites } from './indeterminate-writes.js'
-import { countBetween, firstFactIndex, type KeyFact, type KeyFacts } from './key-facts.js'
 import type { StoreModel } from './model.js'
+import { countBetween, firstFactIndex, type KeyFact, type KeyFacts } from './observed-key-states.js'
 
 interface UndoRecord {
   readonly revision: number

@@ -2,8 +2,8 @@
 // events before the start revision, and no self-contradictory events.
 
 import type { StoreEvent } from '../../store/storage/index.js'
-import { describeEvents, describeWatch, formatTimeUs } from '../format.js'
-import { type Guarantee, guarantees, type Violation, violation } from '../guarantee.js'
+import { describeEvents, describeWatch, formatTimeUs } from '../format-store-operations.js'
+import { type Guarantee, guarantees, type Violation, violation } from '../store-guarantees.js'
 import type { WatchedBatch, WatchRecord } from './history.js'
 import { rangeContains } from './model.js'
 

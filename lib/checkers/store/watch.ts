@@ -4,8 +4,8 @@
 
 import { addToMultimap, equalBytes } from '../../runtime/std/index.js'
 import type { StoreEvent, StoreKeyValue } from '../../store/storage/index.js'
-import { describeEvents, describeWatch, formatTimeUs } from '../format.js'
-import { type Guarantee, guarantees, type Violation, violation } from '../guarantee.js'
+import { describeEvents, describeWatch, formatTimeUs } from '../format-store-operations.js'
+import { type Guarantee, guarantees, type Violation, violation } from '../store-guarantees.js'
 import { equalEvents, equalKeyValues, equalLists, type WatchedBatch, type WatchRecord } from './history.js'
 import { rangeContains, type StoreModel } from './model.js'
 import type { SeenRevision } from './real-time-order.js'

@@ -4,11 +4,11 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { nanoid } from 'nanoid'
-import { upgradeError } from '../../kubernetes/gates/index.js'
+import { upgradeError } from '../../kubernetes/feature-gates/index.js'
 import { Journal, markFileOf, syncedBytes } from '../../runtime/threads/index.js'
 import { createRestoredMember, isSnapshotError, readSnapshotChunks, type SnapshotContent } from '../../store/member/index.js'
 import { holdDataDir, writeFacts } from '../data-dir.js'
-import { initialMembersOf } from '../stored-cluster.js'
+import { initialMembersOf } from '../read-cluster-metadata.js'
 import { backupChunkBytes, readFileChunks, summarizeSnapshot } from './snapshot-file.js'
 
 type Mvcc = SnapshotContent['mvcc']

@@ -15,7 +15,7 @@ import {
   type StoppedDisk
 } from '../../store/member/index.js'
 import type { FreshSnapshot, SnapshotChunkReply } from '../control/store-snapshot.js'
-import { readStoredCluster } from '../stored-cluster.js'
+import { readStoredCluster } from '../read-cluster-metadata.js'
 import { readFileChunks, summarizeSnapshot } from './snapshot-file.js'
 
 interface SaveOptions {

@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto'
 import * as fs from 'node:fs'
-import { defaultVersion, versionKey } from '../../kubernetes/gates/index.js'
+import { defaultVersion, versionKey } from '../../kubernetes/feature-gates/index.js'
 import type { SnapshotContent } from '../../store/member/index.js'
 
 export const backupChunkBytes = 1 << 20

@@ -5,9 +5,9 @@
 import type { Pod } from '../../kubernetes/kinds/index.js'
 import { controllerOf, evictionOf, isDrained } from '../../kubernetes/object/index.js'
 import { firstNames } from '../../runtime/std/index.js'
-import { callApi, requireSuccess } from '../api-requests.js'
 import type { ClusterActors } from '../cluster-info.js'
-import { deletePods, noSuchNode } from './nodes.js'
+import { callApi, requireSuccess } from '../root-api-client.js'
+import { deletePods, noSuchNode } from './add-remove-nodes.js'
 
 export interface DrainParams {
   readonly name: string

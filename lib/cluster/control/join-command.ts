@@ -8,8 +8,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { customAlphabet } from 'nanoid'
 import { clusterDnsIndex, standInLabel, standInSettingsMap, standInTaintedMarker } from '../../kubernetes/names/index.js'
 import { formatIp, type IpRange, ipAt, parseIpRange } from '../../runtime/std/index.js'
-import { callApi, formatApiTime, requireSuccess } from '../api-requests.js'
 import type { ClusterInfo } from '../cluster-info.js'
+import { callApi, formatApiTime, requireSuccess } from '../root-api-client.js'
 import {
   collectionPathOf,
   imageRepositoryDefault,

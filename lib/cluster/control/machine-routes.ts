@@ -10,8 +10,8 @@ import {
   routeCommands,
   routedMachines
 } from '../../kubernetes/network/index.js'
-import { callApi } from '../api-requests.js'
 import type { ClusterInfo } from '../cluster-info.js'
+import { callApi } from '../root-api-client.js'
 
 export interface MachineRoutes {
   readonly machines: readonly { readonly name: string; readonly address: string; readonly commands: readonly string[] }[]

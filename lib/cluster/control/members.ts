@@ -2,10 +2,10 @@
 
 import { memberOf } from '../../kubernetes/names/index.js'
 import { workerIndex } from '../../topology/index.js'
-import { callApi, requireSuccess } from '../api-requests.js'
 import type { ClusterInfo } from '../cluster-info.js'
 import type { Membership } from '../members/membership.js'
-import { deletePods, type ListResponse } from './nodes.js'
+import { callApi, requireSuccess } from '../root-api-client.js'
+import { deletePods, type ListResponse } from './add-remove-nodes.js'
 
 export interface MemberRemoved {
   readonly number: number

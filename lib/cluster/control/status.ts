@@ -6,7 +6,7 @@ import { isHeldByOtherMember } from '../../kubernetes/names/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import type { ThreadStatus } from '../../runtime/threads/index.js'
 import { clusterSupervisor } from '../../topology/index.js'
-import type { ClusterWithFaults } from '../faults/driver.js'
+import type { ClusterWithFaults } from '../faults/fault-injector-driver.js'
 import { clusterPid } from '../namespaces/index.js'
 import { networkOf } from './machine-routes.js'
 

@@ -5,7 +5,7 @@ import { ask, type Flow, open, type Ref } from '../../runtime/actor/index.js'
 import type { StoreEvent, StoreRef } from '../../store/storage/index.js'
 import { controlMachineName } from '../../topology/index.js'
 import type { ClusterInfo } from '../cluster-info.js'
-import type { ResetBaseline } from './reset.js'
+import type { ResetBaseline } from './reset-to-baseline.js'
 import { runningStoreMembers } from './store-members.js'
 
 export interface StoreChangesParams {

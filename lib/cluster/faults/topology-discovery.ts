@@ -20,7 +20,7 @@ import { clusterSupervisor, rootSupervisor } from '../../topology/index.js'
 import { withAddedImages } from '../added-images.js'
 import type { ClusterInfo } from '../cluster-info.js'
 import { ExternalNodes, type Node } from './external-nodes.js'
-import { bypassesOf } from './traffic.js'
+import { bypassesOf } from './pod-traffic-faults.js'
 
 const managerActor = 'controller-manager'
 const leaderElectedActors = ['store', 'scheduler', managerActor]

@@ -3,7 +3,7 @@
 // Until its keys are exported, a cluster has one member. A process that starts while that member is down replaces it with a new CA, so
 // `--ephemeral` and a lost data directory work on an old prefix. After the export, only processes with the keys may join.
 
-import { upgradeError } from '../../kubernetes/gates/index.js'
+import { upgradeError } from '../../kubernetes/feature-gates/index.js'
 import { membersMax } from '../../kubernetes/network/index.js'
 import { getOwn } from '../../runtime/std/index.js'
 

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { type EtcdRangeResponse, type EtcdTxnResponse, etcdMethods } from '../../store/etcd-storage/index.js'
 import { type ClusterRecord, type MembershipState, parseClusterRecord } from './cluster-record.js'
 import type { EtcdClient } from './etcd-client.js'
-import { hasProcessExited, type MemberPresence } from './presence.js'
+import { hasProcessExited, type MemberPresence } from './presence-lease.js'
 
 export interface MembershipSnapshot extends MembershipState {
   /** The record's revision, or 0 if there is no record. */

@@ -10,7 +10,6 @@ import type { ClusterConfig } from '../../topology/index.js'
 import { type ClusterOptions, describeExternalEtcd } from '../cluster-options.js'
 import { type ClusterFacts, readFacts, writeFacts } from '../data-dir.js'
 import type { ClusterCredentials } from '../pki/credentials.js'
-import { candidateOf, type MemberStartup, sharedSettingsOf } from './candidate.js'
 import {
   admitMember,
   type ClusterRecord,
@@ -21,9 +20,10 @@ import {
   recordFormat
 } from './cluster-record.js'
 import { EtcdClient } from './etcd-client.js'
-import { digestOf, keyDigest, loadStoredKeys, type MemberKeys, readCaDigest, readKeys, storeKeys } from './keys.js'
+import { candidateOf, type MemberStartup, sharedSettingsOf } from './join-candidate.js'
 import { leaseSeconds, MemberRegistry, type MembershipSnapshot } from './member-registry.js'
-import { type MemberPresence, ownPresence } from './presence.js'
+import { type MemberPresence, ownPresence } from './presence-lease.js'
+import { digestOf, keyDigest, loadStoredKeys, type MemberKeys, readCaDigest, readKeys, storeKeys } from './shared-cluster-keys.js'
 
 const heartbeatIntervalMs = 2_000
 /** The timeout for each etcd endpoint when listing the members or stopping. */

@@ -5,10 +5,10 @@ import type { Server } from 'node:net'
 import { delegationPrefix } from '../../containers/runc/cgroups/index.js'
 import { findTool, SocketSource, unshare } from '../../io/namespace/node/index.js'
 import { launchEnv, launchOptions } from '../../runtime/threads/index.js'
-import { openGateway, resolverScript } from './gateway.js'
+import { serveRelay } from './host-network-relay.js'
 import type { InnerMessage } from './inner-process.js'
 import { outerPidVariable } from './inner-process-marker.js'
-import { serveRelay } from './relay.js'
+import { openGateway, resolverScript } from './pod-egress-gateway.js'
 import { checkRequirements } from './requirements.js'
 
 export interface InnerProcess {

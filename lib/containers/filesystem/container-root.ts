@@ -2,10 +2,10 @@
 
 import type { ShellRun } from '../shell/index.js'
 import { addDevices } from './device-files.js'
-import { type DirectoryNode, FileTree, type Inode, rootOwner as rootUser } from './file-tree.js'
-import { FileView } from './file-view.js'
+import { type DirectoryNode, FileTree, type Inode, rootOwner as rootUser } from './in-memory-filesystem.js'
 import { addEntryAtPath, addProcMountFiles, mountAtPath, rootViewOf } from './mount-points.js'
 import { Mount } from './mounts.js'
+import { FileView } from './process-filesystem-view.js'
 import { createVolumeMount } from './sub-paths.js'
 import type { ShellVolumes } from './volumes/volumes.js'
 

@@ -2,7 +2,7 @@
 // descriptors of the process that opens them (shell/node/system/open-files.ts).
 
 import { randomBytes } from 'node:crypto'
-import { type FileTree, rootOwner } from './file-tree.js'
+import { type FileTree, rootOwner } from './in-memory-filesystem.js'
 import { addEntryAtPath } from './mount-points.js'
 
 const zerosMax = 32 << 20

@@ -16,7 +16,7 @@ import {
   type Inode,
   type LinkNode,
   type SpecialFileType
-} from './file-tree.js'
+} from './in-memory-filesystem.js'
 import { pinDirectory } from './pinned-directories.js'
 
 /** A file's attributes as containers see them. They may differ from those on the host's disk. */

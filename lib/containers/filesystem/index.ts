@@ -2,10 +2,10 @@
 
 export { podsFolderOf, volumeFolders } from '../directories/index.js'
 export { type ContainerFiles, createContainerRoot } from './container-root.js'
-export { errnoMessages, FileError, type FileNode, FileTree, type Inode, rootOwner } from './file-tree.js'
-export { type FileStat, FileView } from './file-view.js'
-export { HostTree } from './host-tree.js'
+export { HostTree } from './host-directory-tree.js'
+export { errnoMessages, FileError, type FileNode, FileTree, type Inode, rootOwner } from './in-memory-filesystem.js'
 export { mountNamespaceOf, rootViewOf } from './mount-points.js'
 export { filesystemOnDevice, Mount, type MountLocation, makeFilesystem } from './mounts.js'
+export { type FileStat, FileView } from './process-filesystem-view.js'
 export { prepareSubPath } from './sub-paths.js'
 export { ShellVolumes, volumeBytesMax } from './volumes/volumes.js'

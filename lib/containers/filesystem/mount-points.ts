@@ -1,9 +1,9 @@
 // Creates missing mount points, and generates the /proc files that list mounts.
 
 import * as path from 'node:path/posix'
-import { type DirectoryNode, type FileTree, type Inode, rootOwner } from './file-tree.js'
-import { FileView } from './file-view.js'
+import { type DirectoryNode, type FileTree, type Inode, rootOwner } from './in-memory-filesystem.js'
 import type { Mount, MountLocation } from './mounts.js'
+import { FileView } from './process-filesystem-view.js'
 
 const asRoot = { ...rootOwner, groups: [] }
 

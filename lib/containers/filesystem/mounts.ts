@@ -7,7 +7,7 @@
 // A mount is attached to an inode and not to a path, so it moves when a parent directory is renamed.
 
 import { assert } from '../../runtime/std/index.js'
-import { FileError, type FileNode, FileTree, type Inode } from './file-tree.js'
+import { FileError, type FileNode, FileTree, type Inode } from './in-memory-filesystem.js'
 
 /** How mounts and unmounts propagate between a mount and its copy. */
 export type Propagation = 'private' | 'slave' | 'shared'

@@ -2,7 +2,7 @@
 
 import { basename, dirname } from 'node:path/posix'
 import { addDevices } from './device-files.js'
-import { FileTree, rootOwner } from './file-tree.js'
+import { FileTree, rootOwner } from './in-memory-filesystem.js'
 import { addEntryAtPath, addProcMountFiles, mountAtPath, newDirectory, rootViewOf } from './mount-points.js'
 import { Mount } from './mounts.js'
 

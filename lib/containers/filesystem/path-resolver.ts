@@ -1,6 +1,6 @@
 // Resolves paths across mounted filesystems, and checks a user's permissions along the way.
 
-import { type DirectoryNode, FileError, type FileOwner, type Inode } from './file-tree.js'
+import { type DirectoryNode, FileError, type FileOwner, type Inode } from './in-memory-filesystem.js'
 import { Mount, type MountLocation } from './mounts.js'
 
 export interface FileUser extends FileOwner {

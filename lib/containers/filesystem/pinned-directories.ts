@@ -3,7 +3,7 @@
 // Such a path keeps referring to the same directory until the current synchronous code returns or awaits.
 
 import { PathHandle } from '../directories/index.js'
-import { FileError } from './file-tree.js'
+import { FileError } from './in-memory-filesystem.js'
 
 const pinnedMax = 2048 // Each pinned directory uses a file descriptor, and all threads share the descriptor limit.
 

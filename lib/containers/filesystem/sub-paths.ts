@@ -2,7 +2,7 @@
 
 import * as path from 'node:path/posix'
 import type { ShellMount, ShellProtocol } from '../shell/index.js'
-import { FileTree, type Inode } from './file-tree.js'
+import { FileTree, type Inode } from './in-memory-filesystem.js'
 import { ensurePath, mountAtPath, rootViewOf } from './mount-points.js'
 import { Mount } from './mounts.js'
 import type { ShellVolumes } from './volumes/volumes.js'

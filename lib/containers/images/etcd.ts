@@ -2,7 +2,7 @@
 // etcd API, use `kabuki up --etcd-port`.
 
 import { GoFlags } from './go-flags.js'
-import type { Image, ProgramContext, ProgramHandlers } from './program.js'
+import type { Image, ProgramContext, ProgramHandlers } from './stand-in-program-interface.js'
 import { jsonResponse, serveHttp, textResponse } from './web/http-server.js'
 
 export const etcd: Image = {

@@ -1,6 +1,6 @@
 // A stand-in for hello-world, the first image that many people try. It prints a greeting and exits.
 
-import type { Image } from './program.js'
+import type { Image } from './stand-in-program-interface.js'
 
 export const helloWorld: Image = {
   repositories: ['docker.io/library/hello-world'],

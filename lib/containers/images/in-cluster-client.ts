@@ -2,7 +2,7 @@
 
 import type { Flow } from '../../runtime/actor/index.js'
 import { escapeForYaml } from '../../runtime/std/index.js'
-import type { ProgramContext, ProgramRequest } from './program.js'
+import type { ProgramContext, ProgramRequest } from './stand-in-program-interface.js'
 
 const tokenFile = '/var/run/secrets/kubernetes.io/serviceaccount/token'
 const timeoutMs = 10_000

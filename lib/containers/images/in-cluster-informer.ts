@@ -5,7 +5,7 @@
 
 import { type Flow, sleep } from '../../runtime/actor/index.js'
 import { errorMessageOf, requestApi, waitForChange } from './in-cluster-client.js'
-import type { ProgramContext } from './program.js'
+import type { ProgramContext } from './stand-in-program-interface.js'
 
 export interface InformerMetadata {
   readonly name: string

@@ -8,20 +8,20 @@ import { etcd } from './etcd.js'
 import { helloWorld } from './hello-world.js'
 import { memcached } from './memcached.js'
 import { isMissingTag } from './missing-tags.js'
-import { type ModuleImage, moduleImage } from './module.js'
 import { nginx, nginxHttps } from './nginx/nginx.js'
 import { nonewprivs } from './nonewprivs.js'
 import { pause } from './pause.js'
 import { perl } from './perl.js'
-import type { Image } from './program.js'
 import { bitnamiRedis, redis, redisFollower, redisSlave } from './redis/redis.js'
 import { canonicalRepository } from './registry-mirrors.js'
 import { sampleApiserver } from './sample-apiserver.js'
-import { alpine, bash, busybox, curl, debian, dnsutils, hostpathplugin, nonroot, ubuntu } from './shells.js'
+import { alpine, bash, busybox, curl, debian, dnsutils, hostpathplugin, nonroot, ubuntu } from './shell-only-images.js'
+import type { Image } from './stand-in-program-interface.js'
 import { stress, vishStress } from './stress.js'
 import { simulated } from './unknown/simulated.js'
-import { greetingImages } from './web/greetings.js'
+import { type ModuleImage, moduleImage } from './user-supplied-images.js'
 import { guestbookFrontend } from './web/guestbook.js'
+import { greetingImages } from './web/hello-and-echo-images.js'
 import { httpEcho } from './web/http-echo.js'
 import { goHttpbin, httpbin } from './web/httpbin.js'
 import { httpd } from './web/httpd.js'
@@ -32,7 +32,6 @@ import { webhookCertgen } from './webhook-certgen.js'
 
 export { parseImage } from '../registry/index.js'
 export { hasExplicitlyMissingTag } from './missing-tags.js'
-export type { ModuleImage } from './module.js'
 export {
   argvOf,
   type Certificate,
@@ -46,7 +45,8 @@ export {
   toHttpResponse,
   type Usage,
   withoutEntrypointScript
-} from './program.js'
+} from './stand-in-program-interface.js'
+export type { ModuleImage } from './user-supplied-images.js'
 
 export const images: readonly Image[] = [
   nginx,

@@ -3,7 +3,7 @@
 // the meta commands.
 
 import { GoFlags } from './go-flags.js'
-import type { Image, ProgramContext, ProgramHandlers, SocketReply } from './program.js'
+import type { Image, ProgramContext, ProgramHandlers, SocketReply } from './stand-in-program-interface.js'
 import { exitOnTermination } from './web/http-server.js'
 
 export const memcached: Image = {

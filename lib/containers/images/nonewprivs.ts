@@ -1,6 +1,6 @@
 // A stand-in for nonewprivs, which prints the effective UID of a setuid-root program. Tests of `allowPrivilegeEscalation` use it.
 
-import type { Image } from './program.js'
+import type { Image } from './stand-in-program-interface.js'
 
 export const nonewprivs: Image = {
   repositories: ['registry.k8s.io/nonewprivs'],

@@ -1,6 +1,6 @@
 // A stand-in for the pause image, which does nothing until a signal stops it.
 
-import type { Image } from './program.js'
+import type { Image } from './stand-in-program-interface.js'
 
 export const pause: Image = {
   repositories: ['registry.k8s.io/pause', 'docker.io/library/pause', 'docker.io/rancher/mirrored-pause'],

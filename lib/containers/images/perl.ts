@@ -1,7 +1,7 @@
 // A stand-in for perl that only supports the Job example from the Kubernetes documentation, which prints digits of pi.
 // Any other script fails with an error.
 
-import type { Image, ProgramContext, ProgramHandlers } from './program.js'
+import type { Image, ProgramContext, ProgramHandlers } from './stand-in-program-interface.js'
 
 export const perl: Image = {
   repositories: ['docker.io/library/perl'],

@@ -7,7 +7,7 @@ import { errors, formatTime, StatusError } from '../../kubernetes/object/index.j
 import type { Flow } from '../../runtime/actor/index.js'
 import { loadCertificate } from './agnhost/certificate.js'
 import { GoFlags } from './go-flags.js'
-import type { Image, ProgramContext, ProgramHandlers, ProgramResponse } from './program.js'
+import type { Image, ProgramContext, ProgramHandlers, ProgramResponse } from './stand-in-program-interface.js'
 import { exitOnTermination, jsonResponse, textResponse } from './web/http-server.js'
 
 export const sampleApiserver: Image = {

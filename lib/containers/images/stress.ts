@@ -5,7 +5,7 @@
 import { parseQuantity } from '../../kubernetes/object/index.js'
 import { type Flow, sleep } from '../../runtime/actor/index.js'
 import { durationMs, GoFlags } from './go-flags.js'
-import type { Image, ProgramContext, ProgramHandlers } from './program.js'
+import type { Image, ProgramContext, ProgramHandlers } from './stand-in-program-interface.js'
 import { exitOnTermination } from './web/http-server.js'
 
 const common = { cmd: [], stopSignal: 'SIGTERM' } as const

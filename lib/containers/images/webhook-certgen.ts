@@ -6,7 +6,7 @@ import type { Flow } from '../../runtime/actor/index.js'
 import { getOwn } from '../../runtime/std/index.js'
 import { GoFlags } from './go-flags.js'
 import { errorMessageOf, requestApi } from './in-cluster-client.js'
-import type { Image, ProgramContext, ProgramHandlers } from './program.js'
+import type { Image, ProgramContext, ProgramHandlers } from './stand-in-program-interface.js'
 
 const flagNames =
   'host namespace secret-name cert-name key-name ca-name secret-type webhook-name patch-failure-policy patch-validating patch-mutating kubeconfig ' +

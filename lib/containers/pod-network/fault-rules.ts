@@ -7,12 +7,12 @@ import type { Firewall, MovedListener } from '../../io/sockets/index.js'
 import type { LinkCondition } from '../../runtime/actor/index.js'
 import { getOwn } from '../../runtime/std/index.js'
 import { hostNetworkMarkMin } from './host-network.js'
-import { type EndKey, type FaultedLink, type FaultedLinks, LinkMap, type LinkRuleBuilder } from './link-map.js'
+import { type EndKey, type FaultedLink, type FaultedLinks, LinkMap, type LinkRuleBuilder } from './link-fault-lookups.js'
 import { NftTable, nftRange } from './nft.js'
+import { tunnelMark } from './packet-fault-tunnel.js'
 import { policyRules } from './policy-rules.js'
 import { lostMark, ownMark, podLinkPattern } from './routes.js'
 import { translatedMark } from './service-rules.js'
-import { tunnelMark } from './tunnel.js'
 
 export interface FaultedNetwork extends FaultedLinks {
   /** Whether any node marks the connections of its `hostNetwork` pods. */

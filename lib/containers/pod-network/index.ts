@@ -4,19 +4,8 @@ export { type ClientSocketsProtocol, clientSocketsPort } from './client-sockets.
 export { delayOf, type FaultedNetwork, faultRules } from './fault-rules.js'
 export { hostNetworkRules, type SocketCgroup } from './host-network.js'
 export { HostPorts } from './host-ports.js'
-export { type FaultedLink, LinkMap } from './link-map.js'
+export { type FaultedLink, LinkMap } from './link-fault-lookups.js'
 export { batchesOf, transactionsOf } from './nft.js'
-export { clusterRoutes, clusterRules, clusterSysctls, type NetworkRanges, type PodLink, podLink, podRoutes, podUnlink } from './routes.js'
-export {
-  emptyServiceTable,
-  losesUdpEndpoint,
-  type NftObjects,
-  type RecentConnection,
-  recentConnections,
-  serviceCommands,
-  serviceObjects,
-  serviceTable
-} from './service-rules.js'
 export {
   finalizeFrame,
   isTcp,
@@ -29,4 +18,15 @@ export {
   tunnelRules,
   tunnelSocket,
   tunnelSysctls
-} from './tunnel.js'
+} from './packet-fault-tunnel.js'
+export { clusterRoutes, clusterRules, clusterSysctls, type NetworkRanges, type PodLink, podLink, podRoutes, podUnlink } from './routes.js'
+export {
+  emptyServiceTable,
+  losesUdpEndpoint,
+  type NftObjects,
+  type RecentConnection,
+  recentConnections,
+  serviceCommands,
+  serviceObjects,
+  serviceTable
+} from './service-rules.js'

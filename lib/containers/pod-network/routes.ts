@@ -21,7 +21,7 @@ export interface NetworkRanges {
 }
 
 export const podLinkPattern = '"pod*"'
-/** The device of tunnel.ts. Its name begins like that of a pod's link, so packets are forwarded to it and from it. */
+/** The device of packet-fault-tunnel.ts. Its name begins like that of a pod's link, so packets are forwarded to it and from it. */
 export const tunnelLink = 'podtunnel'
 /** Marks connections that the cluster's own process opened, and their replies. */
 export const ownMark = 1

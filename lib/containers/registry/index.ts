@@ -1,6 +1,6 @@
 // Parses image names, OCI manifests and Docker's configuration files. The registry client is in the `node` folder.
 
-export { parseChallenges } from './challenge.js'
+export { parseChallenges } from './auth-challenge.js'
 export { credentialsForImage, loginFor, type RegistryCredentials, type RegistryLogin } from './docker-config.js'
 export {
   configBytesMax,

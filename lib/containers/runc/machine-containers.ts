@@ -13,7 +13,7 @@ import {
 } from '../../runtime/actor/index.js'
 import { type ContainerEvents, containerAddress, reportedConfig } from '../runtime/index.js'
 import type { ContainerNotifications, RuncContainerArgs } from './container.js'
-import { askRuncPort } from './port-requests.js'
+import { askRuncPort } from './kubelet-request-forwarding.js'
 import { runcPort } from './protocol.js'
 
 type SpawnContainer = (address: string, args: RuncContainerArgs) => void

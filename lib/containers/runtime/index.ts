@@ -1,6 +1,6 @@
 // The interface between a kubelet and a container runtime that is an actor, and the code that such runtimes share.
 
-export { ActorRuntime, type ActorRuntimeContext, type ActorRuntimeOptions } from './actor-runtime.js'
+export { ActorRuntime, type ActorRuntimeContext, type ActorRuntimeOptions } from './actor-backed-container-runtime.js'
 export { LogBuffer, type LogLine, logBytesMax } from './log-buffer.js'
 export { LogStream } from './log-stream.js'
 export { LogWriter, type PodDiskProtocol, podDiskPort } from './pod-disk.js'

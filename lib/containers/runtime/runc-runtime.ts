@@ -18,10 +18,10 @@ import type {
 } from '../../kubernetes/kubelet/index.js'
 import { ask, type Flow, type Outcome, open, type Ref } from '../../runtime/actor/index.js'
 import { credentialsForImage, formatImage, invalidImageNameMessage, parseImage } from '../registry/index.js'
-import { ActorRuntime, type ActorRuntimeContext, type ActorRuntimeOptions } from './actor-runtime.js'
+import { ActorRuntime, type ActorRuntimeContext, type ActorRuntimeOptions } from './actor-backed-container-runtime.js'
 import { type CpuSample, nextCpuSample } from './cpu-rate.js'
 import { containerAddress, type LimitedContainer, type RuntimeProtocol } from './protocol.js'
-import { PullRecords } from './pull-records.js'
+import { PullRecords } from './pull-credential-records.js'
 
 export interface RuncRuntimeOptions extends ActorRuntimeOptions {
   readonly actor: Ref<RuntimeProtocol>

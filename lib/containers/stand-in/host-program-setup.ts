@@ -2,11 +2,11 @@
 
 import type { ContainerConfig } from '../../kubernetes/kubelet/index.js'
 import type { Flow, Ref } from '../../runtime/actor/index.js'
+import { checkProgramPermissions } from '../host-program/index.js'
 import { findModule, type ModuleImage, programScheme } from '../images/index.js'
-import { checkProgramPermissions } from '../program/index.js'
 import type { ShellProtocol } from '../shell/index.js'
 import type { PreparedProgram } from './host-program.js'
-import { prepareProgramFolders, shareWithProgram } from './program-volumes.js'
+import { prepareProgramFolders, shareWithProgram } from './host-program-volumes.js'
 
 /**
  * Returns the program and the directories of its volumes, or an error message if the container cannot start. Returns

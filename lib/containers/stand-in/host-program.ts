@@ -2,8 +2,8 @@
 
 import type { ContainerConfig, SignalName, VolumeFiles } from '../../kubernetes/kubelet/index.js'
 import { ask, type Context, type Flow, type Ref } from '../../runtime/actor/index.js'
-import { type ProgramProtocol, type ProgramRun, programPort } from '../program/index.js'
-import type { ContainerPorts } from './ports.js'
+import { type ProgramProtocol, type ProgramRun, programPort } from '../host-program/index.js'
+import type { ContainerPorts } from './listening-ports.js'
 
 /** The program's image, together with the resources that the node has prepared for it. */
 export type PreparedProgram = Omit<ProgramRun, 'config'>

@@ -1,5 +1,5 @@
 // Stores what happened in a cluster, and returns its state at any moment.
 
 export { ClusterHistory, type EventRecord } from './cluster-history.js'
+export { decodeStoreEvent, ObjectRecorder } from './decode-store-events.js'
 export { formatObjectLine } from './object-trace-line.js'
-export { decodeStoreEvent, ObjectRecorder } from './stored-objects.js'

@@ -9,9 +9,9 @@ import type { ApiClient } from '../../kubernetes/client/index.js'
 import { ask, type Context, type Flow, type FlowHandle, type Outcome } from '../../runtime/actor/index.js'
 import { type Action, describeAction, isFault, isRaftAction, type ObjectAction, readAction } from '../actions/index.js'
 import { performObjectAction } from '../manifests/index.js'
-import { checkAccess, type DashboardResponse, queryValue, responseHeaders, textResponse } from './access.js'
 import type { ClusterRecorder, RecorderContext } from './cluster-recorder.js'
 import { type ApiEndpoint, PodStreams } from './pod-streams.js'
+import { checkAccess, type DashboardResponse, queryValue, responseHeaders, textResponse } from './token-access-control.js'
 import { TraceStream, type TraceStreamRange } from './trace-stream.js'
 
 export type DashboardContext = RecorderContext & Pick<Context<HttpOwner, 'look'>, 'incarnation' | 'random' | 'show'>

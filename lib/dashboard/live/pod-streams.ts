@@ -5,8 +5,8 @@
 
 import { type HttpRelayRequest, type HttpRequest, httpPort } from '../../io/http/index.js'
 import { ask, type Flow } from '../../runtime/actor/index.js'
-import { type DashboardResponse, queryValue, responseHeaders, textResponse } from './access.js'
 import type { RecorderContext } from './cluster-recorder.js'
+import { type DashboardResponse, queryValue, responseHeaders, textResponse } from './token-access-control.js'
 
 /** The API server's address and the TLS credentials for connecting to it. */
 export type ApiEndpoint = Pick<HttpRelayRequest, 'address' | 'port' | 'trust'>

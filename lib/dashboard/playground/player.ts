@@ -9,9 +9,9 @@ import type { PendingResult } from '../../runtime/sim/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import { type Action, describeAction } from '../actions/index.js'
 import type { ActionResult } from '../manifests/index.js'
-import type { Cue } from './cue.js'
-import type { PlannedAction, ScriptedWorld, ScriptOptions } from './scripted-world.js'
+import type { PlannedAction, ScriptedWorld, ScriptOptions } from './interactive-simulation-base.js'
 import { frameMs, SpeedController } from './speed-controller.js'
+import type { Cue } from './time-or-event-trigger.js'
 
 export interface PlayerListener {
   /** Receives the new records and the current virtual time. */

@@ -7,8 +7,8 @@ import type { TraceRecord } from '../../runtime/trace/index.js'
 import { type Action, describeAction, isFault, isRaftAction, type ObjectAction, type RaftAction } from '../actions/index.js'
 import { ObjectRecorder } from '../cluster-history/index.js'
 import { type ActionResult, performObjectAction } from '../manifests/index.js'
+import { rejectedAction, ScriptedWorld, type ScriptOptions } from './interactive-simulation-base.js'
 import { RaftActionRunner } from './raft-action-runner.js'
-import { rejectedAction, ScriptedWorld, type ScriptOptions } from './scripted-world.js'
 
 export interface PlaygroundOptions extends ScriptOptions {
   readonly cast: SimulatedClusterSpec

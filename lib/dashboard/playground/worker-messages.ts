@@ -5,9 +5,9 @@ import type { FaultList } from '../../faults/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import type { Action } from '../actions/index.js'
 import type { ActionResult } from './index.js'
-import type { SimLink } from './link-format.js'
+import type { PlannedAction } from './interactive-simulation-base.js'
 import type { PlaygroundRun } from './player.js'
-import type { PlannedAction } from './scripted-world.js'
+import type { SimLink } from './share-link-format.js'
 
 export type ToWorld =
   | { readonly type: 'play'; readonly piece: PlaygroundRun }

@@ -1,6 +1,18 @@
 // The models behind the dashboard's views, as pure functions of the cluster history. The code that draws them is in `web`.
 
 export type { Problem } from '../../kubernetes/health/index.js'
+export { healthOf, problemsAt, quorumSubject, worstHealthOf } from './event-feed/cluster-problems.js'
+export { Story } from './event-feed/event-feed.js'
+export type { Sentence } from './event-feed/sentence-merging.js'
+export {
+  currentSentenceIndex,
+  findAdjacentSentence,
+  markPaths,
+  snapToMark,
+  type TimeWindow,
+  windowContaining
+} from './event-feed/timeline-marks.js'
+export { isRuntimeMessage, isUserActor, verdictAt } from './event-feed/user-actor-sentences.js'
 export { type FaultImpact, FaultImpactTracker, isSettled } from './faults/fault-impact.js'
 export {
   abbreviateLongWords,
@@ -27,7 +39,7 @@ export {
 export { type ActorSummary, formatFields, summarizeActor } from './messages/actor-summary.js'
 export { distanceTo, placeLabels, type Segment } from './messages/arrow-label-layout.js'
 export { type CausalChain, causalChainOf } from './messages/causal-chain.js'
-export { type ChainStep, summarizeChain } from './messages/chain-steps.js'
+export { type ChainStep, summarizeChain } from './messages/causal-chain-summary.js'
 export {
   type ActorPhase,
   type Arrow,
@@ -52,7 +64,7 @@ export { assignLanes, formatOthersLane, formatSharedLane, type Lane, type Messag
 export { breakDownLatency, type LatencyBreakdown } from './messages/latency-breakdown.js'
 export { describeMessage, type MessageTopic, topicOf, topics } from './messages/message-descriptions.js'
 export { messageLabelsOf } from './messages/message-labels.js'
-export { findCreatingRequest } from './messages/revisions.js'
+export { findCreatingRequest } from './messages/message-revision-links.js'
 export { type ContainerView, containersOf, describeShellExit, parseErrorMessage } from './objects/containers.js'
 export { diffObjects } from './objects/differences.js'
 export { type LogLine, LogLines, logLinesMax } from './objects/log-lines.js'
@@ -68,9 +80,9 @@ export {
 } from './objects/object-rows.js'
 export { yamlOf } from './objects/yaml.js'
 export { type Ballot, type Campaign, findCampaigns, type VotingRound } from './raft/election.js'
+export { captionOf, findAdjacentStep, type RaftStep, stepAt } from './raft/explained-raft-steps.js'
 export { memberName } from './raft/raft-members.js'
-export { captionOf, findAdjacentStep, type RaftStep, stepAt } from './raft/raft-steps.js'
-export { type Ring, type RingMember, type RingMessage, ringAt } from './raft/ring.js'
+export { type Ring, type RingMember, type RingMessage, ringAt } from './raft/ring-diagram-model.js'
 export { firstStopUs, type TourButton, type TourProgress, type TourStop, tourAt } from './raft/tour.js'
 export {
   type CandidateNode,
@@ -84,9 +96,4 @@ export { countFoldedMessages } from './sequence/folding.js'
 export type { ActorRow, FoldRow, MessageRow, SequenceRow } from './sequence/rows.js'
 export { buildSequence, type Sequence, type SequenceOptions } from './sequence/sequence.js'
 export { isClientPort } from './short-names.js'
-export { healthOf, problemsAt, quorumSubject, worstHealthOf } from './story/problems.js'
-export type { Sentence } from './story/sentences.js'
-export { Story } from './story/story.js'
-export { currentSentenceIndex, findAdjacentSentence, markPaths, snapToMark, type TimeWindow, windowContaining } from './story/time-marks.js'
-export { isRuntimeMessage, isUserActor, verdictAt } from './story/user-actors.js'
 export { isStuck, type WatchedResource, type Watcher, watchesAt } from './watches/watches.js'

@@ -5,10 +5,10 @@ import { dnsActor } from '../../kubernetes/names/index.js'
 import { addToMultimap, formatCount } from '../../runtime/std/index.js'
 import type { ActorRecord, TracedObject } from '../../runtime/trace/index.js'
 import type { ClusterHistory } from '../cluster-history/index.js'
+import { isNodeReady } from './event-feed/notable-changes.js'
+import { formatFacts, isUserActor } from './event-feed/user-actor-sentences.js'
 import { actorNameOf, compareNatural, formatNameList, isOutsideCluster, machineOf } from './formatting.js'
 import { isRemovalReason, type LeaderStatus, leadersAt } from './leaders.js'
-import { isNodeReady } from './story/story-events.js'
-import { formatFacts, isUserActor } from './story/user-actors.js'
 
 export interface MachineListModel {
   /** Machines of the control plane. */

@@ -1,20 +1,20 @@
 // The dashboard's layout: the machine list at the side, the selected view, and the timeline and event list below.
 
 import { useEffect, useRef } from 'preact/hooks'
+import { Notice } from './action-result-notice.js'
 import { Consoles } from './console/consoles.js'
 import type { DashboardState } from './dashboard-state.js'
-import { Editor } from './editor.js'
+import { Story } from './event-feed-list.js'
 import { Header } from './header.js'
 import { Help } from './help.js'
-import { Inspector } from './inspector.js'
 import { listenToKeys } from './keyboard.js'
+import { Inspector } from './machine-actor-inspector.js'
 import { MachineList } from './machine-list.js'
-import { Notice } from './notice.js'
+import { Editor } from './manifest-editor.js'
 import { ProblemList, QuorumBanner, useProblems } from './problems.js'
-import { Story } from './story.js'
 import { Timeline } from './timeline.js'
-import { VerdictBanner } from './verdict.js'
 import { viewsOf } from './views/index.js'
+import { VerdictBanner } from './violation-banner.js'
 
 export function App({ dashboard, openFile }: { readonly dashboard: DashboardState; readonly openFile: (file: Blob) => Promise<void> }) {
   useEffect(() => () => dashboard.stop(), [dashboard])

@@ -8,9 +8,9 @@ import { computed, type ReadonlySignal, type Signal, signal } from '@preact/sign
 import type { Action } from '../actions/index.js'
 import { ClusterHistory } from '../cluster-history/index.js'
 import { findAdjacentSentence, isRuntimeMessage, Story } from '../views/index.js'
-import { traceStartMs } from './clock.js'
-import type { DashboardSource } from './source.js'
+import { traceStartMs } from './format-time.js'
 import { tourProgress } from './tour-state.js'
+import type { DashboardSource } from './trace-source.js'
 
 export interface Selection {
   readonly what: 'machine' | 'actor' | 'object' | 'message'

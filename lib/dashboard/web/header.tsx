@@ -1,9 +1,9 @@
 // The header: the cluster's name, the displayed time and the speed controls.
 
-import { formatDisplayTime } from './clock.js'
 import type { DashboardState } from './dashboard-state.js'
+import { TraceFileChooser } from './empty-state-screen.js'
+import { formatDisplayTime } from './format-time.js'
 import { nextTheme, theme } from './theme.js'
-import { TraceFileChooser } from './welcome.js'
 
 interface SpeedButton {
   readonly speed: number

@@ -6,9 +6,9 @@
 import { TraceError } from '../../runtime/trace/index.js'
 import type { Action } from '../actions/index.js'
 import { LagTracker, lagMsMax, StreamReader, type StreamSegment } from '../stream/index.js'
-import { Backfill } from './backfill.js'
-import { traceStartMsOf } from './clock.js'
-import type { DashboardSource, FaultsSnapshot, SourceListener } from './source.js'
+import { traceStartMsOf } from './format-time.js'
+import { Backfill } from './history-backfill.js'
+import type { DashboardSource, FaultsSnapshot, SourceListener } from './trace-source.js'
 
 const silenceMsMax = 10_000 // A healthy server sends data twice a second.
 const lagCheckMs = 500

@@ -4,12 +4,12 @@ import { type Signal, signal } from '@preact/signals'
 import { render } from 'preact'
 import { App } from './app.js'
 import { DashboardState } from './dashboard-state.js'
-import { openTrace } from './file-source.js'
-import type { DashboardSource } from './source.js'
-import { openTraceFromUrl, sourceOpeners } from './source-openers.js'
+import { Welcome } from './empty-state-screen.js'
 import { installTextEscaping } from './text-escaping.js'
 import { maybeStartTour } from './tour-state.js'
-import { Welcome } from './welcome.js'
+import { openTrace } from './trace-file-source.js'
+import type { DashboardSource } from './trace-source.js'
+import { openTraceFromUrl, sourceOpeners } from './trace-source-openers.js'
 
 interface Session {
   readonly dashboard: DashboardState

@@ -13,8 +13,8 @@ import {
   writeLink
 } from '../playground/index.js'
 import { loadCatalogue, loadedCatalogue } from './lazy-fault-form.js'
-import type { DashboardSource, FaultsSnapshot, SourceListener, TimeControl } from './source.js'
 import type { EarlyStartGlobals } from './start.js'
+import type { DashboardSource, FaultsSnapshot, SourceListener, TimeControl } from './trace-source.js'
 
 const systemSpanUs = 1_000_000 // The span displayed before a failure. It is short enough for the labels on the arrows to be readable.
 const silentSecondsMax = 15

@@ -2,8 +2,8 @@
 
 import { useMemo, useRef, useState } from 'preact/hooks'
 import { abbreviateLongWords, formatDurationUs, markPaths, snapToMark, type TimeWindow, windowContaining } from '../views/index.js'
-import { formatDisplayTime } from './clock.js'
 import type { DashboardState } from './dashboard-state.js'
+import { formatDisplayTime } from './format-time.js'
 import { useThrottled } from './throttled-signal.js'
 
 const minuteUs = 60_000_000

@@ -3,7 +3,7 @@
 import { type Signal, signal } from '@preact/signals'
 import type { TourProgress } from '../views/index.js'
 import { loadPreference, savePreference } from './preferences.js'
-import type { DashboardSource } from './source.js'
+import type { DashboardSource } from './trace-source.js'
 
 const preferenceKey = 'tour'
 

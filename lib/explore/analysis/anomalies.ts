@@ -2,24 +2,24 @@
 // one that is closest to the root cause.
 
 import { addToMultimap } from '../../runtime/std/index.js'
-import { differencesOf, withoutReferenceErrors } from './differences.js'
+import { differencesOf, withoutReferenceErrors } from './differences-from-reference.js'
+import { normalizeRun, type Reference } from './fault-free-reference.js'
 import type { NormalizedRun } from './normalized-run.js'
 import type { NormalizedState } from './normalized-state.js'
 import { type Oracle, type OracleName, type StepContext, type Symptom, symptomRanks } from './oracle.js'
 import { crashOracle } from './oracles/crash.js'
 import { deletionCountsOracle } from './oracles/deletion-counts.js'
 import { deposedLeaderOracle } from './oracles/deposed-leader.js'
-import { driftOracle } from './oracles/drift.js'
 import { idleActivityOracle } from './oracles/idle-activity.js'
 import { invariantsOracle } from './oracles/invariants.js'
 import { lostWatchOracle } from './oracles/lost-watch.js'
-import { maskedValuesOracle } from './oracles/masked-values.js'
 import { commandsOracle } from './oracles/pod-commands.js'
-import { stateOracle } from './oracles/state.js'
+import { maskedValuesOracle } from './oracles/random-value-consistency.js'
+import { stateOracle } from './oracles/state-mismatch.js'
 import { rejectedStepOracle, unsettledOracle } from './oracles/unfinished-step.js'
+import { driftOracle } from './oracles/unrestored-children.js'
 import { upgradeOracle } from './oracles/upgrade.js'
 import type { RecordedRun, RecordedStep, RunPhase } from './recorded-run.js'
-import { normalizeRun, type Reference } from './reference.js'
 
 /** These oracles compare with the reference, so they skip steps that the operator was prevented from seeing. */
 const referenceOracles: readonly Oracle[] = [

@@ -4,10 +4,10 @@
 
 import { firstLines } from '../../runtime/std/index.js'
 import { type Anomaly, findAnomalies, phaseMatchesReference } from './anomalies.js'
+import type { Reference } from './fault-free-reference.js'
+import type { Plan } from './fault-plan.js'
 import { type OracleName, type Symptom, symptomRanks } from './oracle.js'
-import type { Plan } from './plan.js'
 import type { RecordedRun } from './recorded-run.js'
-import type { Reference } from './reference.js'
 import { type IdGeneralizer, idGeneralizerFor } from './sibling-objects.js'
 
 export interface ConfirmationRuns {

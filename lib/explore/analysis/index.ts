@@ -1,26 +1,33 @@
 // The pure logic of `kabuki explore`: plans, the reference, oracles, findings and reports.
 
 export { type Anomaly, findAnomalies, lastStepMatchesReference } from './anomalies.js'
-export { cacheableRuns, controlRunsNeeded, isReferenceCurrent } from './cached-reference.js'
-export { applyFieldEdit, editsMax, type FieldEdit, generateFieldEdits } from './fields/edits.js'
+export { cacheableRuns, controlRunsNeeded, isReferenceCurrent } from './cached-reference-validity.js'
+export { cannotSeeSteps } from './changes-visible-to-operator.js'
+export {
+  findDivergingStep,
+  learnReference,
+  normalizeObjectName,
+  type Reference,
+  redactRunSecrets,
+  stateFingerprint
+} from './fault-free-reference.js'
+export type { DriftTarget, Plan, PlanKind, RequestSelector } from './fault-plan.js'
+export { applyFieldEdit, editsMax, type FieldEdit, generateFieldEdits } from './fields/generate-field-edits.js'
+export { findRemovablePaths, removePaths, type VersionPair } from './fields/minimize-object-pair.js'
 export { type FieldPath, type FieldSchema, formatFieldPath, mergePatchOf } from './fields/schema.js'
-export { findRemovablePaths, removePaths, type VersionPair } from './fields/shrink.js'
+export { buildFindingTrace } from './finding-trace-export.js'
 export { type ConfirmationRuns, type Finding, mergeIntoFindings } from './findings.js'
 export { generatePlans } from './generate-plans.js'
 export { formatJunitReport } from './junit.js'
 export type { StateDifference } from './oracle.js'
-export { type PermissionReport, PermissionTracker } from './permissions.js'
-export type { DriftTarget, Plan, PlanKind, RequestSelector } from './plan.js'
+export { type PermissionReport, PermissionTracker } from './rbac-usage.js'
 export type { OperatorExit, RecordedRun, RecordedStep, RunPhase, StoreChange, TimelineMark } from './recorded-run.js'
 export { findWaitEndMs, realTimeNotices, recoveryTimeoutFor, usualTimerMsMax } from './recovery-timeout.js'
-export { findDivergingStep, learnReference, normalizeObjectName, type Reference, redactRunSecrets, stateFingerprint } from './reference.js'
+export { outlineOf } from './reference-run-outline.js'
 export { buildErrorReport, buildExploreReport, type Report, type ReportedError } from './report.js'
 export { formatReportText } from './report-text.js'
-export { isBackgroundRequest, qualifiedResourceOf, stepsUser } from './requests.js'
-export { outlineOf } from './run-outline.js'
+export { isBackgroundRequest, qualifiedResourceOf, stepsUser } from './request-classification.js'
 export { idGeneralizerFor } from './sibling-objects.js'
-export { cannotSeeSteps } from './step-visibility.js'
 export { estimateTimeLeftMs } from './time-estimate.js'
-export { buildFindingTrace } from './trace.js'
 export { findingOfCase, noEffectNote, referenceErrorsOf, type UpdateCase } from './updates/findings.js'
-export { canLeaveStep, evaluateUpdate, isBugSymptom, type UpdateSteps, type UpdateVerdict } from './updates/verdict.js'
+export { canLeaveStep, evaluateUpdate, isBugSymptom, type UpdateSteps, type UpdateVerdict } from './updates/update-versus-fresh-verdict.js'

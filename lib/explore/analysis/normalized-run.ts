@@ -6,7 +6,7 @@ import { addToMultimap } from '../../runtime/std/index.js'
 import { NameNormalizer, type NamePatterns, noNamePatterns } from './name-normalizer.js'
 import { isDerived, type NormalizedState, normalizeState } from './normalized-state.js'
 import { phasesOf, type RecordedRun, type RecordedStep, type RunPhase } from './recorded-run.js'
-import { namespacedName } from './requests.js'
+import { namespacedName } from './request-classification.js'
 import { matchWildcards } from './wildcard-patterns.js'
 
 /** Describes which values are random or ignored in all runs of an exploration. The rules are learned from the fault-free runs. */

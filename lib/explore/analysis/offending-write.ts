@@ -1,7 +1,7 @@
 // Finds the operator's write that caused a difference, or the write from the reference that is missing and would have prevented it.
 
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
-import { isExtra } from './differences.js'
+import { isExtra } from './differences-from-reference.js'
 import type { NormalizedRun } from './normalized-run.js'
 import { normalizedFieldsOf } from './normalized-state.js'
 import type { StateDifference, StepContext } from './oracle.js'

@@ -1,10 +1,10 @@
 // Defines oracles. An oracle takes one step of a run together with the same step of the reference, and returns the symptoms that it finds.
 
+import type { ExpectedStep, Reference } from './fault-free-reference.js'
+import type { PlanKind } from './fault-plan.js'
 import type { NormalizedRun } from './normalized-run.js'
 import type { NormalizedState } from './normalized-state.js'
-import type { PlanKind } from './plan.js'
 import type { RecordedStep, RunPhase } from './recorded-run.js'
-import type { ExpectedStep, Reference } from './reference.js'
 
 export interface StepContext {
   readonly reference: Reference

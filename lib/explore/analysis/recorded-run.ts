@@ -2,7 +2,7 @@
 
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
-import type { Plan } from './plan.js'
+import type { Plan } from './fault-plan.js'
 
 export interface RecordedRun {
   readonly plan?: Plan

@@ -4,9 +4,9 @@
 // limit.
 
 import { formatCount } from '../../runtime/std/index.js'
+import type { Plan } from './fault-plan.js'
 import type { Finding, ReproductionCount } from './findings.js'
-import type { PermissionReport } from './permissions.js'
-import type { Plan } from './plan.js'
+import type { PermissionReport } from './rbac-usage.js'
 
 export interface Report {
   /** `failed` means that there are findings. `error` means that there is no verdict, and `doubts` or `error` explains why. */

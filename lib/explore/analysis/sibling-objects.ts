@@ -4,9 +4,9 @@
 // only in what the user named: an object, a namespace or a list item. Objects that are not in the reference have no siblings.
 
 import { isMap } from '../../kubernetes/object/index.js'
+import { normalizeRun, type Reference } from './fault-free-reference.js'
 import type { NormalizedRun } from './normalized-run.js'
 import { symptomId } from './oracle.js'
-import { normalizeRun, type Reference } from './reference.js'
 
 /** Maps a symptom id to a string that is the same for all siblings. */
 export type IdGeneralizer = (id: string) => string

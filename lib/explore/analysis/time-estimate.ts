@@ -1,6 +1,6 @@
 // Estimates how long the rest of an exploration will take, from the plans that have run.
 
-import type { Plan } from './plan.js'
+import type { Plan } from './fault-plan.js'
 
 export interface ExplorationBacklog {
   readonly steps: readonly string[]

@@ -5,10 +5,10 @@
 import { availableParallelism } from 'node:os'
 import { type PermissionReport, PermissionTracker } from '../analysis/index.js'
 import { ExploreError } from './explore-error.js'
+import { detectOverload, internalFailureError, isCausedByLoad } from './machine-overload-detection.js'
+import { ExploreWorker, type RunResult } from './operator-test-cluster.js'
 import type { SearchOptions } from './options.js'
-import { detectOverload, internalFailureError, isCausedByLoad } from './overload.js'
 import type { RunSpec } from './run-record.js'
-import { ExploreWorker, type RunResult } from './worker.js'
 
 export type JobPriority = 'first' | 'in-turn' | 'last'
 

@@ -7,7 +7,7 @@ import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
 import { type CheckOptions, changesOf, type KubernetesObject, type RunningCluster } from '../../testing/index.js'
 import { isBackgroundRequest, qualifiedResourceOf, type RunPhase, type StoreChange } from '../analysis/index.js'
-import { isInternalFailure } from './overload.js'
+import { isInternalFailure } from './machine-overload-detection.js'
 
 /** The state that `reset()` restores. */
 export type Baseline = readonly StoredChange<KubernetesObject>[]

@@ -8,11 +8,11 @@ import { availableParallelism, freemem } from 'node:os'
 import { canIsolate } from '../../testing/index.js'
 import { cacheReference, searchWithCachedReference } from './cached-reference-search.js'
 import { ClusterPool } from './cluster-pool.js'
+import { detectOverload } from './machine-overload-detection.js'
 import type { Exploration, SearchOptions } from './options.js'
-import { detectOverload } from './overload.js'
 import { selectPlans } from './plan-selection.js'
 import { type LateWrite, type LearnedReference, learnFromRuns, probeOperator } from './reference-learning.js'
-import { Search, type SearchContext, timerMarginMs } from './search.js'
+import { Search, type SearchContext, timerMarginMs } from './run-all-plans.js'
 import { buildFieldPlans, type FieldPlans } from './updates/field-plans.js'
 
 /** The default is just over a minute because kopf, the Python operator framework, retries a failed handler after 60 s. */

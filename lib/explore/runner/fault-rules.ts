@@ -2,7 +2,7 @@
 
 import type { ChaosMethods, RuleHandle } from '../../testing/index.js'
 import type { Plan, RequestSelector } from '../analysis/index.js'
-import type { StepRunner } from './runner.js'
+import type { StepRunner } from './single-run-driver.js'
 
 export type ApiRuleOptions = Parameters<ChaosMethods['api']>[0]
 

@@ -14,11 +14,11 @@ import {
 } from '../analysis/index.js'
 import type { ClusterPool } from './cluster-pool.js'
 import { ExploreError } from './explore-error.js'
+import { detectOverload } from './machine-overload-detection.js'
+import type { RunResult } from './operator-test-cluster.js'
 import type { SearchOptions } from './options.js'
-import { detectOverload } from './overload.js'
 import { hasActed, type RunSpec } from './run-record.js'
-import { lateWritesMax } from './step-waits.js'
-import type { RunResult } from './worker.js'
+import { lateWritesMax } from './step-wait-durations.js'
 
 export interface LearnedReference {
   readonly reference: Reference

@@ -5,8 +5,8 @@ import type { OpenRequest } from '../../kubernetes/apiserver/index.js'
 import { ApiError, type Client, fetchOpenRequests } from '../../testing/index.js'
 import type { Plan } from '../analysis/index.js'
 import { addRequestRule, addRule, addWriteRule, recordFiredAtRequest, staleCacheMs } from './fault-rules.js'
-import type { StepRunner } from './runner.js'
-import { waitUntilIdle } from './step-waits.js'
+import type { StepRunner } from './single-run-driver.js'
+import { waitUntilIdle } from './step-wait-durations.js'
 
 export async function loseResponseWithLaggingWatch(runner: StepRunner, plan: Plan): Promise<void> {
   // Both rules count the same writes. The first holds the write until the watch lags, and passes it on to the second.

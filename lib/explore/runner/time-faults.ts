@@ -2,8 +2,8 @@
 
 import { findAnomalies, type Reference } from '../analysis/index.js'
 import { waitUntilQuiet } from './idle-detection.js'
-import { foregroundResources, type StepRunner } from './runner.js'
-import { waitUntilIdle } from './step-waits.js'
+import { foregroundResources, type StepRunner } from './single-run-driver.js'
+import { waitUntilIdle } from './step-wait-durations.js'
 
 const restDefaultMs = 86_400_000
 const stepsPerRest = 100

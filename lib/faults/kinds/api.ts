@@ -3,10 +3,10 @@
 import type { ApiRule } from '../../kubernetes/apiserver/index.js'
 import { type KindNames, kabukiGroup, names } from '../../kubernetes/names/index.js'
 import { type FaultBase, FaultError } from '../fault.js'
-import type { FaultKind } from '../kind.js'
-import { formatNames, formatUntil } from '../messages.js'
+import type { FaultKind } from '../fault-kind-definition.js'
+import { runtimeWarnings } from '../fault-limitation-warnings.js'
+import { formatNames, formatUntil } from '../message-formatting.js'
 import { camelCase, type FaultOption, formatExactDuration, formatPercent } from '../options.js'
-import { runtimeWarnings } from '../warnings.js'
 
 export interface ApiFaultOptions {
   readonly user?: string

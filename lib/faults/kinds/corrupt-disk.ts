@@ -6,8 +6,8 @@
 
 import { machineOf } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
-import { addEffect } from '../component-conditions.js'
-import type { FaultKind, ResolvedFault } from '../kind.js'
+import { addEffect } from '../down-and-paused-actors.js'
+import type { FaultKind, ResolvedFault } from '../fault-kind-definition.js'
 import type { ComponentInfo, FaultTopology } from '../targets/topology.js'
 import { describeDisks, diskRejection, storeMembersOf } from './disk-faults.js'
 

@@ -1,7 +1,7 @@
 // The `crash` fault makes a pod's containers exit now and after every start. The kubelet backs off as it does for any crash.
 
-import type { FaultKind } from '../kind.js'
-import { formatUntil } from '../messages.js'
+import type { FaultKind } from '../fault-kind-definition.js'
+import { formatUntil } from '../message-formatting.js'
 import { addPodConditions, type ContainerFilter, container, containerWarnings, describePodTargets, podsRejection } from './pod-faults.js'
 
 export const crash: FaultKind<'crash', ContainerFilter & { readonly exitCode: number }> = {

@@ -1,8 +1,8 @@
 // The `cut` fault blocks all traffic between machines or pods. Unlike in a partition, new connections fail immediately.
 
-import type { FaultKind } from '../kind.js'
-import { durationSuffix, formatLinkEnds, formatSides } from '../messages.js'
-import { addLinkConditions } from '../traffic.js'
+import type { FaultKind } from '../fault-kind-definition.js'
+import { addLinkConditions } from '../link-fault-effects.js'
+import { durationSuffix, formatLinkEnds, formatSides } from '../message-formatting.js'
 import { oneWay } from './link-options.js'
 import { linkWarnings } from './link-warnings.js'
 

@@ -2,9 +2,9 @@
 
 import { type DiskCondition, machineOf } from '../../runtime/actor/index.js'
 import { getOwn, setOwn } from '../../runtime/std/index.js'
-import type { FaultConditions } from '../conditions.js'
-import type { ResolvedFault } from '../kind.js'
-import { formatNames } from '../messages.js'
+import type { FaultConditions } from '../combined-fault-effects.js'
+import type { ResolvedFault } from '../fault-kind-definition.js'
+import { formatNames } from '../message-formatting.js'
 import type { ComponentInfo, FaultTopology } from '../targets/topology.js'
 
 export const storeMembersOf = ({ parts }: FaultTopology): readonly ComponentInfo[] =>

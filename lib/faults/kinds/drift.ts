@@ -1,10 +1,10 @@
 // The `drift` fault makes a machine's clocks run fast or slow, along with all its timers and deadlines.
 
 import { getOwn, setOwn } from '../../runtime/std/index.js'
-import { clamp } from '../conditions.js'
+import { clamp } from '../combined-fault-effects.js'
 import { FaultError } from '../fault.js'
-import type { FaultKind } from '../kind.js'
-import { formatNames, formatUntil } from '../messages.js'
+import type { FaultKind } from '../fault-kind-definition.js'
+import { formatNames, formatUntil } from '../message-formatting.js'
 import { clockRateMax, clockRateMin } from './clock-limits.js'
 import { clockWarnings } from './clock-warnings.js'
 

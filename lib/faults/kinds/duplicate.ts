@@ -1,6 +1,6 @@
 // The `duplicate` fault delivers a fraction of the messages and datagrams between machines twice. TCP hides the duplicates.
 
-import type { FaultKind } from '../kind.js'
+import type { FaultKind } from '../fault-kind-definition.js'
 import { probabilisticLinkFault, type ShareOptions } from './link-options.js'
 
 export const duplicate: FaultKind<'duplicate', ShareOptions> = {

@@ -2,9 +2,9 @@
 
 import type { StarvedResource } from '../../kubernetes/kubelet/index.js'
 import { getOwn, setOwn } from '../../runtime/std/index.js'
-import type { FaultKind } from '../kind.js'
-import { formatLines, formatUntil } from '../messages.js'
-import { runtimeWarnings } from '../warnings.js'
+import type { FaultKind } from '../fault-kind-definition.js'
+import { runtimeWarnings } from '../fault-limitation-warnings.js'
+import { formatLines, formatUntil } from '../message-formatting.js'
 
 export const exhaust: FaultKind<'exhaust'> = {
   name: 'exhaust',

@@ -1,8 +1,8 @@
 // The `fail-disk` fault makes a store member's syncs fail with an I/O error. The member exits, and its supervisor restarts it.
 
-import { combineProbabilities } from '../conditions.js'
-import type { FaultKind } from '../kind.js'
-import { formatUntil } from '../messages.js'
+import { combineProbabilities } from '../combined-fault-effects.js'
+import type { FaultKind } from '../fault-kind-definition.js'
+import { formatUntil } from '../message-formatting.js'
 import { formatPercent } from '../options.js'
 import { addDiskConditions, describeDisks, diskRejection } from './disk-faults.js'
 

@@ -1,9 +1,9 @@
 // The `fail-probe` fault makes one probe of a pod's containers fail every time. The probe's period and threshold still apply.
 
-import type { FaultKind } from '../kind.js'
-import { formatUntil } from '../messages.js'
+import type { FaultKind } from '../fault-kind-definition.js'
+import { podWarnings } from '../fault-limitation-warnings.js'
+import { formatUntil } from '../message-formatting.js'
 import type { ContainerInfo } from '../targets/topology.js'
-import { podWarnings } from '../warnings.js'
 import { addPodConditions, type ContainerFilter, container, describePodTargets, podsRejection, selectedContainers } from './pod-faults.js'
 
 type Probe = ContainerInfo['probes'][number]

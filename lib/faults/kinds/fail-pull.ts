@@ -1,7 +1,7 @@
 // The `fail-pull` fault simulates a registry outage with no cached images. Running containers are unaffected until they restart.
 
-import type { FaultKind } from '../kind.js'
-import { formatUntil } from '../messages.js'
+import type { FaultKind } from '../fault-kind-definition.js'
+import { formatUntil } from '../message-formatting.js'
 import {
   addPodConditions,
   type ContainerFilter,

@@ -1,7 +1,7 @@
 // The `fill-disk` fault leaves a store member no free space. The member raises the NOSPACE alarm and gives up leadership.
 
-import type { FaultKind } from '../kind.js'
-import { formatUntil } from '../messages.js'
+import type { FaultKind } from '../fault-kind-definition.js'
+import { formatUntil } from '../message-formatting.js'
 import { addDiskConditions, describeDisks, diskRejection } from './disk-faults.js'
 
 export const fillDisk: FaultKind<'fill-disk'> = {

@@ -1,8 +1,8 @@
 // `heal` ends the faults on a target, one fault by its ID, or all faults. It is implemented in `healing.ts`.
 
 import { FaultError } from '../fault.js'
-import type { FaultKind } from '../kind.js'
-import { formatLinkEnds } from '../messages.js'
+import type { FaultKind } from '../fault-kind-definition.js'
+import { formatLinkEnds } from '../message-formatting.js'
 
 export const heal: FaultKind<'heal', { readonly all?: boolean }> = {
   name: 'heal',

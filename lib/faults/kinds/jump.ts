@@ -1,8 +1,8 @@
 // The `jump` fault moves a machine's clocks forward, so its timers and deadlines fire at once. The clock stays ahead until healed.
 
 import { formatDuration, getOwn, setOwn } from '../../runtime/std/index.js'
-import type { FaultKind } from '../kind.js'
-import { formatNames, formatUntil } from '../messages.js'
+import type { FaultKind } from '../fault-kind-definition.js'
+import { formatNames, formatUntil } from '../message-formatting.js'
 import { clockOffsetMsMax } from './clock-limits.js'
 import { clockWarnings } from './clock-warnings.js'
 

@@ -3,12 +3,12 @@
 
 import { machineOf } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
-import { actorsIn, addEffect } from '../component-conditions.js'
-import type { HostAction } from '../host.js'
-import type { FaultKind, ResolvedFault } from '../kind.js'
-import { formatLines } from '../messages.js'
+import { actorsIn, addEffect } from '../down-and-paused-actors.js'
+import type { FaultKind, ResolvedFault } from '../fault-kind-definition.js'
+import { podWarnings, runtimeWarnings } from '../fault-limitation-warnings.js'
+import type { HostAction } from '../injector-backend-interface.js'
+import { formatLines } from '../message-formatting.js'
 import type { FaultTopology } from '../targets/topology.js'
-import { podWarnings, runtimeWarnings } from '../warnings.js'
 import {
   addPodConditions,
   type ContainerFilter,

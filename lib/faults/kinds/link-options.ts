@@ -1,10 +1,10 @@
 // The options that link faults share, and the shared code of the faults that affect a fraction of the messages.
 
 import type { FaultBase } from '../fault.js'
-import type { FaultKind } from '../kind.js'
-import { formatSides, formatUntil } from '../messages.js'
+import type { FaultKind } from '../fault-kind-definition.js'
+import { addLinkConditions } from '../link-fault-effects.js'
+import { formatSides, formatUntil } from '../message-formatting.js'
 import { type FaultOption, formatPercent } from '../options.js'
-import { addLinkConditions } from '../traffic.js'
 import { datagramWarnings, linkWarnings } from './link-warnings.js'
 
 export interface OneWayOptions {

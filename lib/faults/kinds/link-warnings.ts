@@ -1,11 +1,11 @@
 // Warnings about traffic that link faults cannot affect.
 
-import type { AffectedTargets, ResolvedFault } from '../kind.js'
-import { formatNames } from '../messages.js'
+import type { AffectedTargets, ResolvedFault } from '../fault-kind-definition.js'
+import { podWarnings, runtimeWarnings } from '../fault-limitation-warnings.js'
+import { isPodLink } from '../link-fault-effects.js'
+import { formatNames } from '../message-formatting.js'
 import { podKeyOf, selectionMatcher } from '../targets/pods.js'
 import type { FaultTopology } from '../targets/topology.js'
-import { isPodLink } from '../traffic.js'
-import { podWarnings, runtimeWarnings } from '../warnings.js'
 
 export function linkWarnings({ hit }: ResolvedFault, topology: FaultTopology): string[] {
   const onHostNetwork = hit.pods.filter(({ hostNetwork }) => hostNetwork === true)

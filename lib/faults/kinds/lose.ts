@@ -1,6 +1,6 @@
 // The `lose` fault drops a fraction of the messages and datagrams between machines. TCP retransmits, and so slows down.
 
-import type { FaultKind } from '../kind.js'
+import type { FaultKind } from '../fault-kind-definition.js'
 import { probabilisticLinkFault, type ShareOptions } from './link-options.js'
 
 export const lose: FaultKind<'lose', ShareOptions> = {

@@ -1,9 +1,9 @@
 // The `partition` fault silently drops all traffic between machines or pods. Clients get no error, so they wait until
 // the fault is healed or they time out.
 
-import type { FaultKind } from '../kind.js'
-import { durationSuffix, formatSides } from '../messages.js'
-import { addLinkConditions, isPodLink } from '../traffic.js'
+import type { FaultKind } from '../fault-kind-definition.js'
+import { addLinkConditions, isPodLink } from '../link-fault-effects.js'
+import { durationSuffix, formatSides } from '../message-formatting.js'
 import { type OneWayOptions, oneWay } from './link-options.js'
 import { linkWarnings } from './link-warnings.js'
 

@@ -2,10 +2,10 @@
 // its kubelet, which also freezes the containers that start while the fault is active.
 
 import { formatDuration } from '../../runtime/std/index.js'
-import { addEffect } from '../component-conditions.js'
-import type { HostAction } from '../host.js'
-import type { FaultKind } from '../kind.js'
-import { formatLines } from '../messages.js'
+import { addEffect } from '../down-and-paused-actors.js'
+import type { FaultKind } from '../fault-kind-definition.js'
+import type { HostAction } from '../injector-backend-interface.js'
+import { formatLines } from '../message-formatting.js'
 import {
   addPodConditions,
   type ContainerFilter,

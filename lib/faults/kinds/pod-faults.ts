@@ -1,12 +1,12 @@
 // Code shared by the pod faults.
 
 import type { PodEffect, PodSelection } from '../../kubernetes/kubelet/index.js'
-import type { FaultConditions } from '../conditions.js'
-import type { AffectedTargets, ResolvedFault } from '../kind.js'
-import { formatNames } from '../messages.js'
+import type { FaultConditions } from '../combined-fault-effects.js'
+import type { AffectedTargets, ResolvedFault } from '../fault-kind-definition.js'
+import { podWarnings } from '../fault-limitation-warnings.js'
+import { formatNames } from '../message-formatting.js'
 import type { FaultOption } from '../options.js'
 import type { ContainerInfo, FaultTopology, PodInfo } from '../targets/topology.js'
-import { podWarnings } from '../warnings.js'
 
 export interface ContainerFilter {
   readonly container?: string

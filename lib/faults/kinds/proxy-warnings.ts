@@ -1,8 +1,8 @@
 // On Kubernetes, the kernel keeps applying the rules of a kube-proxy that has stopped. Here that is true only for real pods.
 
-import type { ResolvedFault } from '../kind.js'
+import type { ResolvedFault } from '../fault-kind-definition.js'
+import { describeRuntimes } from '../fault-limitation-warnings.js'
 import type { FaultTopology } from '../targets/topology.js'
-import { describeRuntimes } from '../warnings.js'
 
 export function proxyWarnings({ hit }: ResolvedFault, { runtimes = [] }: FaultTopology): string[] {
   if (!hit.parts.some(({ name }) => name.endsWith('/kube-proxy'))) return []

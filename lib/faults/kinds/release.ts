@@ -1,6 +1,6 @@
 // `release` lets requests and watches that are held by API rules continue. The rules stay active. It is implemented in `healing.ts`.
 
-import type { FaultKind } from '../kind.js'
+import type { FaultKind } from '../fault-kind-definition.js'
 
 export const release: FaultKind<'release'> = {
   name: 'release',

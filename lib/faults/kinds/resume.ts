@@ -1,6 +1,6 @@
 // `resume` unpauses a target, or restarts one that was kept down. It is implemented in `healing.ts`.
 
-import type { FaultKind } from '../kind.js'
+import type { FaultKind } from '../fault-kind-definition.js'
 
 export const resume: FaultKind<'resume'> = {
   name: 'resume',

@@ -3,10 +3,10 @@
 
 import type { ShutdownGrace } from '../../kubernetes/kubelet/index.js'
 import { formatDuration, getOwn, parseDuration, setOwn } from '../../runtime/std/index.js'
-import { addEffect } from '../component-conditions.js'
-import type { FaultKind } from '../kind.js'
-import { totalGraceSeconds } from '../kubelet-conditions.js'
-import { formatLines } from '../messages.js'
+import { addEffect } from '../down-and-paused-actors.js'
+import type { FaultKind } from '../fault-kind-definition.js'
+import { formatLines } from '../message-formatting.js'
+import { totalGraceSeconds } from '../node-pressure-and-shutdown.js'
 import { throwExpected } from '../options.js'
 
 /** The example from upstream's documentation is 30 s in total, of which 10 s are for critical pods. */

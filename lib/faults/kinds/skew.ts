@@ -1,10 +1,10 @@
 // The `skew` fault shifts a machine's time of day. As on a real machine, timers keep their durations.
 
 import { formatDuration, getOwn, setOwn } from '../../runtime/std/index.js'
-import { clamp } from '../conditions.js'
+import { clamp } from '../combined-fault-effects.js'
 import { FaultError } from '../fault.js'
-import type { FaultKind } from '../kind.js'
-import { formatNames, formatUntil } from '../messages.js'
+import type { FaultKind } from '../fault-kind-definition.js'
+import { formatNames, formatUntil } from '../message-formatting.js'
 import { clockOffsetMsMax } from './clock-limits.js'
 import { clockWarnings } from './clock-warnings.js'
 

@@ -1,8 +1,8 @@
 // The `slow-disk` fault delays each save of a store member. The member blocks meanwhile, so a slow leader may lose leadership.
 
 import { formatDuration } from '../../runtime/std/index.js'
-import type { FaultKind } from '../kind.js'
-import { formatUntil } from '../messages.js'
+import type { FaultKind } from '../fault-kind-definition.js'
+import { formatUntil } from '../message-formatting.js'
 import { addDiskConditions, describeDisks, diskRejection } from './disk-faults.js'
 
 /** The delay is limited because healing the fault does not shorten a save that is already in progress. */

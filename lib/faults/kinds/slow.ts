@@ -1,10 +1,10 @@
 // The `slow` fault delays the traffic between machines or pods.
 
 import { formatDuration } from '../../runtime/std/index.js'
-import type { FaultKind } from '../kind.js'
-import { durationSuffix, formatLinkEnds, formatSides } from '../messages.js'
+import type { FaultKind } from '../fault-kind-definition.js'
+import { addLinkConditions } from '../link-fault-effects.js'
+import { durationSuffix, formatLinkEnds, formatSides } from '../message-formatting.js'
 import { durationMsMax } from '../options.js'
-import { addLinkConditions } from '../traffic.js'
 import { type OneWayOptions, oneWay } from './link-options.js'
 import { linkWarnings } from './link-warnings.js'
 

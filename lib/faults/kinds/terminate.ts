@@ -1,7 +1,7 @@
 // The `terminate` fault deletes a node's cloud instance and its disk.
 
-import { addEffect } from '../component-conditions.js'
-import type { FaultKind } from '../kind.js'
+import { addEffect } from '../down-and-paused-actors.js'
+import type { FaultKind } from '../fault-kind-definition.js'
 
 export const terminate: FaultKind<'terminate'> = {
   name: 'terminate',

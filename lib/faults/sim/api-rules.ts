@@ -5,7 +5,7 @@ import { ask } from '../../runtime/actor/index.js'
 import type { SimClient, World } from '../../runtime/sim/index.js'
 import { apiserversOf, type FaultHitCounts, type HostResult, RuleCounter, ruleCounterAddress } from '../index.js'
 import type { PlannedMachine } from './cluster-spec.js'
-import { deferFlow } from './virtual-steps.js'
+import { deferFlow } from './virtual-time-generator-runner.js'
 
 const replyTimeoutMs = 30_000
 

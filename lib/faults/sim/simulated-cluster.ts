@@ -23,8 +23,8 @@ import {
   NoLeaderError
 } from '../index.js'
 import type { SimulatedClusterSpec } from './cluster-spec.js'
-import { SimulatedHost } from './host.js'
-import { runSteps } from './virtual-steps.js'
+import { SimulatedHost } from './injector-backend.js'
+import { runSteps } from './virtual-time-generator-runner.js'
 
 export interface SimulatedClusterOptions {
   readonly cast: SimulatedClusterSpec

@@ -2,10 +2,10 @@
 
 import { machineOf } from '../../runtime/actor/index.js'
 import { matchesGlob } from '../../runtime/std/index.js'
-import { isFaultTarget } from '../component-conditions.js'
+import { isFaultTarget } from '../down-and-paused-actors.js'
 import { FaultError, NoLeaderError } from '../fault.js'
-import type { ComponentTarget } from '../kind.js'
-import { formatNames } from '../messages.js'
+import type { ComponentTarget } from '../fault-kind-definition.js'
+import { formatNames } from '../message-formatting.js'
 import { formatSuggestions } from './name-suggestions.js'
 import { isGlob } from './syntax.js'
 import type { ComponentInfo, FaultTopology } from './topology.js'

@@ -5,8 +5,8 @@
 
 import { machineOf } from '../../runtime/actor/index.js'
 import { type FaultBase, FaultError } from '../fault.js'
-import type { FaultKind } from '../kind.js'
-import { formatNames } from '../messages.js'
+import type { FaultKind } from '../fault-kind-definition.js'
+import { formatNames } from '../message-formatting.js'
 import { parseTarget } from './syntax.js'
 import type { ExternalNode, FaultTopology, PodInfo } from './topology.js'
 

@@ -3,7 +3,7 @@
 import { matchesLabels } from '../../kubernetes/object/index.js'
 import { matchesGlob } from '../../runtime/std/index.js'
 import { FaultError } from '../fault.js'
-import type { PodSelection } from '../kind.js'
+import type { PodSelection } from '../fault-kind-definition.js'
 import { externalPodError } from './external-nodes.js'
 import { formatSuggestions } from './name-suggestions.js'
 import { isGlob, type PodTerm, parseTarget } from './syntax.js'

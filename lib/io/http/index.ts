@@ -12,4 +12,4 @@ export {
   type RequestedStreams,
   type SessionInput,
   type SessionRef
-} from './streams.js'
+} from './upgrade-protocol.js'

@@ -5,7 +5,7 @@
 
 import type { PortKind } from '../../runtime/actor/index.js'
 import type { HeaderFields, ListeningProtocol, OutgoingHeaders, ServerOptions, SocketAddress } from '../sockets/index.js'
-import type { HttpStreamsProtocol } from './streams.js'
+import type { HttpStreamsProtocol } from './upgrade-protocol.js'
 
 export const httpPort: PortKind<HttpProtocol> = { name: 'http' }
 

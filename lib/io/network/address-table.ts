@@ -17,7 +17,7 @@
 
 import { formatIp, type Ip, type IpRange, ipAt, isInRange, isIpv4, parseIp, parseIpRange } from '../../runtime/std/index.js'
 import type { AddressRangeSpec, Listener, SocketAddress, Transport } from '../sockets/index.js'
-import { Handshakes, handshakeWords } from './handshakes.js'
+import { Handshakes, handshakeWords } from './transparent-proxy-handshakes.js'
 
 const listenersMax = 16_384 // `homeSlotOf` relies on this being 2^14.
 const listenerWords = 6 // A slot holds the state (1 word), the address (4), and the transport and port (1).
@@ -52,13 +52,13 @@ const portMask = 0xffff
 const boundOnLoopbackFlag = 1 << 16 // The listener is bound on 127.0.0.1 instead of its own address.
 const lockedFlag = 1 << 17 // A thread is writing the slot.
 const refusedFlag = 1 << 18
-const proxyFlag = 1 << 19 // The listener is a proxy, which confirms handshakes (see `handshakes.ts`).
+const proxyFlag = 1 << 19 // The listener is a proxy, which confirms handshakes (see `transparent-proxy-handshakes.ts`).
 const generationUnit = 1 << 20
 const generationMax = 2047
 
 /** The one loopback address that every system has. */
 export const loopback = '127.0.0.1'
-/** An alias of `loopback` that distinguishes clients inside the cluster from host programs (see `host-clients.ts`). */
+/** An alias of `loopback` that distinguishes clients inside the cluster from host programs (see `host-client-link-faults.ts`). */
 export const internalClientAddress = '127.0.0.254'
 
 export class AddressTable {

@@ -1,4 +1,4 @@
-// Binds a listener to the first available port among the candidates from lib/io/sockets/host-port.ts.
+// Binds a listener to the first available port among the candidates from lib/io/sockets/host-port-mapping.ts.
 //
 // Availability is found by trying, never by checking the user's privileges. If the host lacks the address or we may not
 // use it, the listener gets any free port of 127.0.0.1, which is recorded in the address table. On systems with a

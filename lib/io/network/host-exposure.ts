@@ -2,7 +2,7 @@
 // network (see `host-relay.ts`).
 //
 // The host can reach listeners on loopback addresses, such as load balancers and Ingresses, and ports that are meant
-// for host programs. On the host, ports are remapped as described in lib/io/sockets/host-port.ts. The host cannot reach
+// for host programs. On the host, ports are remapped as described in lib/io/sockets/host-port-mapping.ts. The host cannot reach
 // the addresses of nodes, pods and Services.
 //
 // A user who can create pods or Services can only bind the host's 127.0.0.1 and the cluster's own addresses, and no

@@ -1,12 +1,14 @@
 // Exports the networking code that the real ports share, for addresses, binding, connecting and TLS trust.
 
 export { AddressTable, addressTableBytes, loopback } from './address-table.js'
-export { allowHostPorts } from './allowed-ports.js'
+export { allowHostPorts } from './allowed-host-ports.js'
 export { bind, type TryBind } from './bind.js'
+export { afterPartition, synTimeoutMs } from './connect-during-partition.js'
 export { publishExternalMachines } from './external-machines.js'
 export { encodeHeaders, readHeaderFields } from './header-encoding.js'
 export { octetFirst, octetLast } from './host-addresses.js'
 export { connectionOptionsFor, type ExposedListener, serveOnHost } from './host-exposure.js'
+export { type ClaimedPort, claimProgramPort, holdUdpPort, isPortFree } from './host-port-reservations.js'
 export {
   dialHost,
   type HostListenRequest,
@@ -19,6 +21,7 @@ export {
   useRelay
 } from './host-relay.js'
 export { joinSockets, joinStreams, resetSocket } from './join-streams.js'
+export { assignmentName, bypassName, publishServerMachines, trafficName } from './link-fault-lookup.js'
 export { applyFaultsToDatagram, applyFaultsToOutgoing, type RouteConditions } from './link-faults.js'
 export { Listeners, registerListener, resetLimits, trackConnections, unregisterListener } from './listeners.js'
 export {
@@ -37,8 +40,5 @@ export {
   setFirewall,
   socketError
 } from './network.js'
-export { afterPartition, synTimeoutMs } from './partitions.js'
-export { type ClaimedPort, claimProgramPort, holdUdpPort, isPortFree } from './port-claims.js'
-export { assignmentName, bypassName, publishServerMachines, trafficName } from './routes.js'
-export { verifyPeerChain } from './signature-chain.js'
 export { normalizeCertificateError, tlsOptionsFor } from './tls-trust.js'
+export { verifyPeerChain } from './verify-certificate-chain.js'

@@ -20,13 +20,13 @@ import {
   type Transport
 } from '../sockets/index.js'
 import { AddressTable, internalClientAddress, isLoopback, loopback } from './address-table.js'
-import { resolveHostAlias } from './allowed-ports.js'
+import { resolveHostAlias } from './allowed-host-ports.js'
+import { afterDelay, afterPartition, synTimeoutMs } from './connect-during-partition.js'
 import { isHostAddress, isInClaimableRange, isLocalhost } from './host-addresses.js'
-import { applyFaultsToHostClient, isLoopbackPod, watchHostClients } from './host-clients.js'
+import { applyFaultsToHostClient, isLoopbackPod, watchHostClients } from './host-client-link-faults.js'
 import { connectToHost, hasOwnNetwork } from './host-relay.js'
+import { Routes } from './link-fault-lookup.js'
 import { applyFaultsToAccepted, applyFaultsToOutgoing, dropsAllTraffic, type RouteConditions } from './link-faults.js'
-import { afterDelay, afterPartition, synTimeoutMs } from './partitions.js'
-import { Routes } from './routes.js'
 import { hasWildcardListener } from './wildcard-listeners.js'
 
 /** Timeout for a dial. Waiting longer is pointless on loopback, except for a partition. */

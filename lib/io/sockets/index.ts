@@ -24,9 +24,9 @@ export {
   realNodePorts,
   remappedPortMessage,
   unavailableAddressMessage
-} from './host-port.js'
-export type { NatRule, NatTarget, NatUpdate } from './nat.js'
-export { type AddressAssignment, type FaultBypass, noPodTraffic, type PodTraffic } from './pod-traffic.js'
+} from './host-port-mapping.js'
+export { type AddressAssignment, type FaultBypass, noPodTraffic, type PodTraffic } from './pod-link-fault-data.js'
 export * from './protocol.js'
 export type { ListeningProtocol, ServerOptions } from './server-options.js'
+export type { NatRule, NatTarget, NatUpdate } from './service-nat-rules.js'
 export { type SimulatedServer, SimulatedSockets } from './sim.js'

@@ -9,8 +9,8 @@
 import type { PortKind } from '../../runtime/actor/index.js'
 import type { Firewall } from './firewall.js'
 import type { HeaderFields, OutgoingHeaders } from './header-fields.js'
-import type { NatUpdate } from './nat.js'
-import type { AddressAssignment } from './pod-traffic.js'
+import type { AddressAssignment } from './pod-link-fault-data.js'
+import type { NatUpdate } from './service-nat-rules.js'
 
 export const socketsPort: PortKind<SocketsProtocol> = { name: 'sockets' }
 
@@ -69,7 +69,7 @@ export const clusterPodRange = '10.192.0.0/10'
 export interface SocketsProtocol {
   /**
    * Listens, and asks the owner (`SocketsOwner.connection`) where to send each connection or UDP session. The port may
-   * be remapped to avoid conflicts with host programs (see `host-port.ts`). The real port is recorded in the address
+   * be remapped to avoid conflicts with host programs (see `host-port-mapping.ts`). The real port is recorded in the address
    * table and returned.
    *
    * Rejects with `EADDRINUSE` (also if this cluster already uses the port), `EADDRNOTAVAIL`, `EACCES`, `invalid`, or
@@ -184,7 +184,7 @@ export interface FetchRequest extends Destination {
   readonly scheme: 'http' | 'https'
   /** How to verify the server over TLS. By default any server is accepted. */
   readonly trust?: TlsTrust
-  /** The CAs for pod certificates, used instead of `trust.caPem` (see `signature-chain.ts`). */
+  /** The CAs for pod certificates, used instead of `trust.caPem` (see `verify-certificate-chain.ts`). */
   readonly podCaPem?: string
   readonly method: string
   readonly path: string

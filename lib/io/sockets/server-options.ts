@@ -22,7 +22,7 @@ export interface ServerOptions extends SocketAddress {
     /** The CAs for front proxies, which make requests on behalf of users. They may be the same as `clientCaPem`. */
     readonly proxyCaPem?: string
     /**
-     * The CAs for pod certificates, which contain a URI (see `signature-chain.ts`). This is for HTTP only, and replaces
+     * The CAs for pod certificates, which contain a URI (see `verify-certificate-chain.ts`). This is for HTTP only, and replaces
      * the two options above.
      */
     readonly podCaPem?: string

@@ -5,7 +5,7 @@
 // served by actors that are registered with `serve`.
 
 import { type Actor, type AnyActor, ask, type Flow, type Outcome, type Ref, type Rejection, reject } from '../../runtime/actor/index.js'
-import { portRemapOffset } from './host-port.js'
+import { portRemapOffset } from './host-port-mapping.js'
 import {
   decisionTimeoutMs,
   type FetchRequest,

@@ -1,15 +1,15 @@
-// Defines all options of an apiserver. No subfolder imports them, because `components.ts` passes each component only what it needs.
+// Defines all options of an apiserver. No subfolder imports them, because `component-wiring.ts` passes each component only what it needs.
 
 import type { Ref } from '../../runtime/actor/index.js'
 import type { StoreRef } from '../../store/storage/index.js'
-import type { Gates } from '../gates/index.js'
+import type { Gates } from '../feature-gates/index.js'
 import type { Kind } from '../kinds/index.js'
 import type { ServiceRanges } from './admission/services/addresses.js'
 import type { AuditSettings } from './audit/audit-log.js'
 import type { AuthenticatorSettings } from './authentication/token-authenticator.js'
 import type { StaticToken } from './authentication/token-file.js'
 import type { AuthorizerSettings } from './authorization/authorizers.js'
-import type { HistoryProtocol } from './context/history-entry.js'
+import type { HistoryProtocol } from './context/request-history-entry.js'
 import type { KubeletAccess, KubeletClientCredentials } from './remote/https-client.js'
 import type { EncryptionSettings } from './storage/encryption/configuration.js'
 import type { FindStores } from './storage/store-client.js'

@@ -1,14 +1,14 @@
 // Polls configuration files and applies them when they change, as upstream does. An invalid file is logged and changes nothing.
 
-import { namedFilesPort } from '../../io/named-files/index.js'
+import { namedFilesPort } from '../../io/config-and-log-files/index.js'
 import { ask, type Flow, sleep } from '../../runtime/actor/index.js'
 import { readSettings } from '../yaml/index.js'
 import { parseAuthenticationConfig } from './authentication/configuration.js'
 import type { RequestAuthenticator } from './authentication/request-authenticator.js'
-import type { ServerContext } from './context/context.js'
+import type { ServerContext } from './context/actor-protocol.js'
 import type { ApiserverSettings } from './options.js'
 import { parseEncryptionConfig } from './storage/encryption/configuration.js'
-import type { Storage } from './storage/storage.js'
+import type { Storage } from './storage/storage-dependencies.js'
 
 type ApplySettings = (value: unknown) => readonly string[]
 

@@ -7,10 +7,10 @@
 import { getOwn } from '../../runtime/std/index.js'
 import { listOf, mapOf, type Type, types } from './checking/typing.js'
 import { compileExpression } from './compile.js'
-import { evaluationCostMax } from './limits.js'
-import { untypedJsonToValue } from './schema/untyped.js'
+import { evaluationCostMax } from './cost-limits.js'
+import { untypedJsonToValue } from './schema/schemaless-json-to-value.js'
 import { CostExceeded, CostMeter } from './values/cost-meter.js'
-import { valueToJson } from './values/message.js'
+import { valueToJson } from './values/object-literal.js'
 import { ErrorValue } from './values/value.js'
 
 const { string, dyn } = types

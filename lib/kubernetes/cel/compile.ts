@@ -1,8 +1,8 @@
 // Compiles the source of a CEL expression into a program. Compilation errors have the same messages as upstream's.
 
-import type { Gates } from '../gates/index.js'
+import type { Gates } from '../feature-gates/index.js'
 import { type CheckedExpression, type MessageTypeLookup, typeCheck, type VariableTypes } from './checking/checker.js'
-import { validateLiterals } from './checking/literals.js'
+import { validateLiterals } from './checking/literal-validation.js'
 import type { Type } from './checking/typing.js'
 import { TypeTooComplexError } from './checking/unifier.js'
 import { estimateCost, type MaxSizeLookup } from './cost/estimator.js'

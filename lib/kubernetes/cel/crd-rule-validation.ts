@@ -1,12 +1,12 @@
 // Validates the CEL rules of a CustomResourceDefinition. Their fields must be well formed, they must compile, and their
 // estimated cost must be within the limits (apiextensions, pkg/apis/apiextensions/validation).
 
-import type { Gates } from '../gates/index.js'
+import type { Gates } from '../feature-gates/index.js'
 import { type FieldError, field } from '../object/index.js'
+import { costLimitError, crdCostMax, ruleCostMax, saturatingMultiply } from './cost-limits.js'
 import { parseFieldPath } from './field-path.js'
-import { costLimitError, crdCostMax, ruleCostMax, saturatingMultiply } from './limits.js'
-import { compileRule, type ValidationRule } from './rule.js'
 import { itemSchemaOf, mapValueSchemaOf, type RuleSchema, type ValidationRuleSpec } from './schema/json-schema.js'
+import { compileRule, type ValidationRule } from './validation-rule.js'
 
 const reasons = ['FieldValueDuplicate', 'FieldValueForbidden', 'FieldValueInvalid', 'FieldValueRequired']
 /** How many of the costliest rules are reported. Each must cost at least 1% of the total budget. */

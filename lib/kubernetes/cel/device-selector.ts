@@ -4,14 +4,14 @@
 // Every evaluation terminates. A failed evaluation returns an error and never counts as a match.
 
 import { getOwn, setOwn } from '../../runtime/std/index.js'
-import type { Gates } from '../gates/index.js'
+import type { Gates } from '../feature-gates/index.js'
 import { parseQuantity } from '../object/index.js'
 import { mapOf, type Type, types } from './checking/typing.js'
 import { type CompiledExpression, compileExpression } from './compile.js'
+import { evaluationCostMax } from './cost-limits.js'
 import { typesByName } from './library/index.js'
 import { QuantityValue } from './library/quantities.js'
 import { parseSemver } from './library/semver.js'
-import { evaluationCostMax } from './limits.js'
 import { CostExceeded, CostMeter } from './values/cost-meter.js'
 import { ErrorValue, type MapEntry, type MapKey, MapValue, type Value } from './values/value.js'
 

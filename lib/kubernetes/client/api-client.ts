@@ -20,7 +20,7 @@ import type { ApiRef, ApiRequest, ApiResponse, MetadataOnlyMode } from './api-pr
 import { BackOff } from './back-off.js'
 import { formatQuery, type ObjectName, type Query, type Resource, resourcePath, resources } from './resource.js'
 import { type ApiError, type ApiResult, failed, isStatus, ok, statusError, transportError } from './result.js'
-import type { WriteTracker } from './write-tracker.js'
+import type { WriteTracker } from './unobserved-write-tracker.js'
 
 /** The subset of the actor context that the client library needs. */
 export type ClientContext = Pick<Context<unknown, string>, 'nowMs' | 'clusterMs' | 'random' | 'run' | 'tell' | 'log' | 'self'>

@@ -6,6 +6,7 @@ export type { ApiProtocol, ApiRef, ApiRequest, ApiResponse } from './api-protoco
 export { BackOff } from './back-off.js'
 export { EventRecorder, referenceOf } from './event-recorder.js'
 export { Informer, type InformerOptions } from './informer.js'
+export { indexers, type Lister } from './informer-cache.js'
 export {
   type ContainerDiskUsage,
   type ContainerUsage,
@@ -19,7 +20,6 @@ export {
   usageWindowMs
 } from './kubelet-protocol.js'
 export { electionDefaults, electionIdentityOf, LeaderElector } from './leader-elector.js'
-export { indexers, type Lister } from './object-store.js'
 export { forEachPage } from './pager.js'
 export { formatQuery, groupResource, type ObjectName, type Resource, resourcePath, resources } from './resource.js'
 export {
@@ -35,6 +35,6 @@ export {
   ok,
   statusError
 } from './result.js'
+export { WriteTracker } from './unobserved-write-tracker.js'
 export { decodeWatchEvents, type WatchEvent } from './watch-decoder.js'
 export { type QueueOptions, WorkQueue } from './work-queue.js'
-export { WriteTracker } from './write-tracker.js'

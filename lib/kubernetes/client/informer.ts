@@ -18,7 +18,7 @@ import { type ApiObject, apiVersionOf, hasOwnerOrDeletionState, objectKey } from
 import type { ApiClient, ClientContext } from './api-client.js'
 import type { ApiRef, MetadataOnlyMode } from './api-protocol.js'
 import { BackOff } from './back-off.js'
-import { type Indexer, type Lister, ObjectStore } from './object-store.js'
+import { type Indexer, type Lister, ObjectStore } from './informer-cache.js'
 import { pageSize } from './pager.js'
 import type { Resource } from './resource.js'
 import { type ApiError, isExpired, statusError } from './result.js'

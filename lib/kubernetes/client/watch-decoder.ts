@@ -2,7 +2,7 @@
 // same bytes. Such a chunk is decoded only once and its objects are shared, so they are frozen.
 
 import { type ApiObject, applyDelta, objectKey, withoutNulls } from '../object/index.js'
-import { deepFreeze } from './object-store.js'
+import { deepFreeze } from './informer-cache.js'
 import { ObjectDeduplicator } from './structural-sharing.js'
 
 export interface WatchEvent<T> {

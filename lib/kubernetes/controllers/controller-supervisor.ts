@@ -3,7 +3,7 @@
 
 import { type Context, type Flow, machineOf, sleep } from '../../runtime/actor/index.js'
 import { BackOff } from '../client/index.js'
-import type { ControllerDefinition } from './controller.js'
+import type { ControllerDefinition } from './controller-framework.js'
 
 interface SupervisorHooks {
   mayRun(definition: ControllerDefinition): boolean

@@ -1,7 +1,7 @@
 // Works out which of the selected controllers the feature gates allow, and which of those need the leader's Lease.
 
-import { gatesOf } from '../gates/index.js'
-import type { ControllerDefinition } from './controller.js'
+import { gatesOf } from '../feature-gates/index.js'
+import type { ControllerDefinition } from './controller-framework.js'
 import type { ControllerOptions } from './options.js'
 
 export interface EnabledControllers {

@@ -7,7 +7,7 @@
 import type { Delay, Flow, FlowHandle } from '../../runtime/actor/index.js'
 import { type ApiClient, type ClientContext, groupResource, Informer, type Resource, resources } from '../client/index.js'
 import type { ApiObject } from '../object/index.js'
-import type { ControllerDefinition, StartTrigger } from './controller.js'
+import type { ControllerDefinition, StartTrigger } from './controller-framework.js'
 import { discover, isCollectable, isNoLongerServed } from './discovery.js'
 
 interface MetadataWatch {

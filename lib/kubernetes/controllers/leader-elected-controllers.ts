@@ -6,12 +6,12 @@
 import type { Context, Delay } from '../../runtime/actor/index.js'
 import { ApiClient, type ApiRef, electionDefaults, electionIdentityOf, LeaderElector } from '../client/index.js'
 import { isHeldByOtherMember } from '../names/index.js'
-import type { ControllerDefinition } from './controller.js'
+import type { ControllerDefinition } from './controller-framework.js'
 import { ControllerSupervisor } from './controller-supervisor.js'
+import type { ControllerSelection } from './controllers-flag.js'
 import { type EnabledControllers, findEnabledControllers } from './enabled-controllers.js'
 import { LazyControllerStarter } from './lazy-start.js'
 import type { ControllerOptions } from './options.js'
-import type { ControllerSelection } from './selection.js'
 
 export interface ControllerManagerConfig {
   readonly apiservers: readonly ApiRef[]

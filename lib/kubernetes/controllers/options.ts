@@ -4,7 +4,7 @@
 import type { Firewall } from '../../io/sockets/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
 import type { IpFamily } from '../../runtime/std/index.js'
-import type { GateConfig } from '../gates/index.js'
+import type { GateConfig } from '../feature-gates/index.js'
 import type { RouterProtocol, RouteTable } from '../network/index.js'
 
 /** The messages with which controllers configure the cluster's network. */

@@ -6,7 +6,7 @@
 // alternatives.
 
 import { getOwn } from '../../runtime/std/index.js'
-import { defaultGates, type Gates } from '../gates/index.js'
+import { defaultGates, type Gates } from '../feature-gates/index.js'
 import type {
   AllocatedDevice,
   DeviceAllocation,

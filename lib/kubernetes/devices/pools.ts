@@ -5,7 +5,7 @@
 // binding conditions come last.
 
 import { addToMultimap, getOwn } from '../../runtime/std/index.js'
-import { defaultGates } from '../gates/index.js'
+import { defaultGates } from '../feature-gates/index.js'
 import type { Counters, Device, DeviceNodeSelection, ResourceSlice } from '../kinds/index.js'
 
 /** The properties of a node by which a slice selects it. */

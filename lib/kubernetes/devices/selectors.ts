@@ -2,7 +2,7 @@
 // device's slice exists.
 
 import { type CompiledDeviceSelector, compileDeviceSelector } from '../cel/index.js'
-import type { Gates } from '../gates/index.js'
+import type { Gates } from '../feature-gates/index.js'
 import type { Device, DeviceClass, ExactRequest } from '../kinds/index.js'
 import { AllocationError } from './allocation-error.js'
 import type { PoolDevice } from './pools.js'

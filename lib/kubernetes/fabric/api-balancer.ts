@@ -3,7 +3,7 @@
 
 import type { SocketAddress } from '../../io/sockets/index.js'
 import { ask, type Context, type Flow, type Ref } from '../../runtime/actor/index.js'
-import { type ConnectionRoute, toHostDestination } from './connection.js'
+import { type ConnectionRoute, toHostDestination } from './connection-route.js'
 import { peerFailuresMax, peerTimeoutMs } from './limits.js'
 import { rotate, UnresponsivePeers } from './peer-selection.js'
 

@@ -1,7 +1,7 @@
 // Opens and closes the fabric's listeners until they match the kube-proxies' reports and the fixed addresses of the API
 // and the dashboard. A listener that cannot be opened is retried on the timer `retry`.
 //
-// The sockets port may move a listener to another port of the host (lib/io/sockets/host-port.ts). A kube-proxy is then
+// The sockets port may move a listener to another port of the host (lib/io/sockets/host-port-mapping.ts). A kube-proxy is then
 // notified, because it knows the Service and can record an Event for it.
 
 import { type Listener, type SocketAddress, socketsPort } from '../../io/sockets/index.js'
@@ -9,8 +9,8 @@ import { ask, type Context, type Flow } from '../../runtime/actor/index.js'
 import { joinHostPort } from '../../runtime/std/index.js'
 import { ListenerGate, ruleName, type ServiceListener } from '../proxy/index.js'
 import { peerFailuresMax, peerTimeoutMs, portTimeoutMs } from './limits.js'
-import type { FabricNodes } from './nodes.js'
-import type { ProxyReports } from './proxy-reports.js'
+import type { FabricNodes } from './node-directory.js'
+import type { ProxyReports } from './proxy-listener-reports.js'
 
 /** The addresses of the API and of the dashboard, which do not depend on any Service. */
 interface FixedAddresses {

@@ -3,7 +3,7 @@
 
 import { decisionTimeoutMs, type SocketAddress } from '../../io/sockets/index.js'
 import { ask, type Context, type Flow, type Ref, sleep } from '../../runtime/actor/index.js'
-import { type ConnectionRoute, toHostDestination } from './connection.js'
+import { type ConnectionRoute, toHostDestination } from './connection-route.js'
 
 /** The message `need` makes a supervisor start the child unless it is already running. */
 type SupervisorRef = Ref<{ need(child: { readonly address: string }): void }>

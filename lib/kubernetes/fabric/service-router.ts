@@ -8,12 +8,12 @@
 
 import { ask, type Context, type Flow, machineOf } from '../../runtime/actor/index.js'
 import { addressHash, type DnsRoutes, type ProxiedConnection } from '../proxy/index.js'
-import type { ConnectionRoute, IncomingConnection } from './connection.js'
+import type { ConnectionRoute, IncomingConnection } from './connection-route.js'
 import { peerFailuresMax, peerTimeoutMs } from './limits.js'
 import type { ListenerReconciler } from './listener-reconciler.js'
-import type { FabricNode, FabricNodes } from './nodes.js'
+import type { FabricNode, FabricNodes } from './node-directory.js'
 import { type BuiltInDns, startDnsServer } from './on-demand-servers.js'
-import type { ProxyReports } from './proxy-reports.js'
+import type { ProxyReports } from './proxy-listener-reports.js'
 
 interface ServiceRouterDependencies {
   readonly ctx: Context<unknown>

@@ -2,8 +2,8 @@
 
 import { isKabukiNodeName, memberOf } from '../names/index.js'
 import { findCondition } from '../object/index.js'
-import type { StoredObject } from './owners.js'
-import type { ClusterStatus, ExternalNodeLine } from './status.js'
+import type { ClusterStatus, ExternalNodeLine } from './cluster-status.js'
+import type { StoredObject } from './ownership-tree.js'
 
 /** Excludes Node objects left over from this process's own nodes. */
 export function externalNodesOf({ machines }: Pick<ClusterStatus, 'machines'>, objects: readonly StoredObject[]): ExternalNodeLine[] {

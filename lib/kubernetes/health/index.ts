@@ -1,10 +1,18 @@
 // Pure functions that find a cluster's problems, for `kabuki status` and the dashboard.
 
-export type { ComponentState } from './components.js'
+export { type ClusterObservation, problemsOf, quorumSubject, workloadProblem } from './cluster-problems.js'
+export type {
+  ActorLine,
+  ClusterStatus,
+  ClusterStatusReport,
+  ExternalNodeLine,
+  MachineStatus,
+  MemberLine,
+  Problem
+} from './cluster-status.js'
+export type { ComponentState } from './component-problems.js'
+export { versionHint } from './disabled-feature-hint.js'
 export { externalNodesOf } from './external-nodes.js'
-export { describeLinks } from './links.js'
+export { describeLinks } from './link-fault-descriptions.js'
 export { containerHealth, type Health, type HealthLevel, healthOf } from './object-health.js'
-export { buildOwnershipGraph, createOwnershipNode, isWorkload, type OwnershipNode, worstHealthOf } from './owners.js'
-export { type ClusterObservation, problemsOf, quorumSubject, workloadProblem } from './problems.js'
-export type { ActorLine, ClusterStatus, ClusterStatusReport, ExternalNodeLine, MachineStatus, MemberLine, Problem } from './status.js'
-export { versionHint } from './version-hint.js'
+export { buildOwnershipGraph, createOwnershipNode, isWorkload, type OwnershipNode, worstHealthOf } from './ownership-tree.js'

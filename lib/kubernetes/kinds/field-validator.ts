@@ -3,7 +3,7 @@
 // Each check is a function that receives the validator, positioned at the field to check. Validation runs on every
 // write and nearly all objects are valid, so a valid field causes no string building and no allocation.
 
-import { defaultGates, type Gates } from '../gates/index.js'
+import { defaultGates, type Gates } from '../feature-gates/index.js'
 import { type FieldError, field, type LabelSelector, labelValueErrors, type NameCheck, qualifiedNameErrors } from '../object/index.js'
 import { FieldWalker } from './field-walker.js'
 

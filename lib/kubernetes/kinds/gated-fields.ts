@@ -6,7 +6,7 @@
 // volume is dropped together with its mounts, a lifecycle that has only a stop signal is dropped entirely, and only
 // some values of a container's restart policy are gated.
 
-import { type GateName, type Gates, gatedFields } from '../gates/index.js'
+import { type GateName, type Gates, gatedFields } from '../feature-gates/index.js'
 import { type ApiObject, type Schemas, schemaIndexer, visitMarked } from '../object/index.js'
 import type { Container, PodSpec } from './core/pod-spec.js'
 import type { Kind } from './kind.js'

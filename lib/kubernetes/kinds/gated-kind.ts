@@ -1,6 +1,6 @@
 // Binds a kind to the feature gates of one cluster. Each function of the kind then receives those gates as its last argument.
 
-import type { Gates } from '../gates/index.js'
+import type { Gates } from '../feature-gates/index.js'
 import type { KindNames } from '../names/index.js'
 import type { ApiObject } from '../object/index.js'
 import { toDeclarativeErrors } from './declarative-validation.js'

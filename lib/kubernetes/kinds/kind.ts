@@ -8,7 +8,7 @@
 // The functions keep no state and take the time as an argument. `kindsForGates` passes them the cluster's `gates`.
 // Without that argument they use the default gates.
 
-import type { Feature, Gates } from '../gates/index.js'
+import type { Feature, Gates } from '../feature-gates/index.js'
 import type { ApiObject, FieldError, FieldSet, Schema, SchemaValidator, TableCell, TableColumn } from '../object/index.js'
 
 export interface Kind<T extends ApiObject = ApiObject> {

@@ -1,6 +1,6 @@
 // The registry of all built-in kinds. To add a kind, write its file and add one line here.
 
-import type { Gates } from '../gates/index.js'
+import type { Gates } from '../feature-gates/index.js'
 import { mutatingAdmissionPolicyKind } from './admissionregistration/mutating-admission-policy.js'
 import { mutatingAdmissionPolicyBindingKind } from './admissionregistration/mutating-admission-policy-binding.js'
 import { mutatingWebhookConfigurationKind } from './admissionregistration/mutating-webhook-configuration.js'

@@ -6,7 +6,7 @@
 // and the random source are passed in.
 
 import type { Random } from '../../runtime/std/index.js'
-import type { Gates } from '../gates/index.js'
+import type { Gates } from '../feature-gates/index.js'
 import {
   type ApiObject,
   carryOverMetadata,

@@ -2,7 +2,7 @@
 // upstream's (pkg/api/*/warnings.go).
 
 import { formatIp, isIpv4, isSameIp, parseCidr } from '../../runtime/std/index.js'
-import type { Gates } from '../gates/index.js'
+import type { Gates } from '../feature-gates/index.js'
 import { field } from '../object/index.js'
 import { FieldWalker } from './field-walker.js'
 import { canonicalIP, isIPv6 } from './validation.js'

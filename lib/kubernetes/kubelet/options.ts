@@ -2,8 +2,8 @@
 
 import type { HttpListenOptions } from '../../io/http/index.js'
 import type { ApiRef } from '../client/index.js'
-import type { NodeIntervals } from './node/agent.js'
 import type { NodeArgs } from './node/node-config.js'
+import type { NodeIntervals } from './node/registration-and-heartbeat.js'
 import type { PodFault } from './pod-faults.js'
 import type { StaticPodsOptions } from './static-pods/static-pods.js'
 

@@ -175,11 +175,11 @@ export const subresourceBodyKinds = {
   tokenRequests: namespacedKind('authentication.k8s.io/v1', 'TokenRequest', '')
 } as const satisfies Readonly<Record<string, KindNames>>
 
-export { clusterDnsIndex, defaultServiceCidrName, serviceRangeFinalizer, serviceRangeReady } from './addresses.js'
-export { providedNodeIpAnnotation, uninitializedTaint } from './cloud.js'
 export { dnsActor, dnsReplacedAnnotation, dnsSliceManager, dnsUser } from './dns.js'
-export { type KabukiPlural, kabukiGroup, kabukiGroupVersion, kabukiResourceNames } from './kabuki-group.js'
-export { isHeldByOtherMember, memberName, memberOf } from './members.js'
+export { providedNodeIpAnnotation, uninitializedTaint } from './external-cloud-provider.js'
+export { type KabukiPlural, kabukiGroup, kabukiGroupVersion, kabukiResourceNames } from './kabuki-api-group.js'
+export { isHeldByOtherMember, memberName, memberOf } from './member-machine-names.js'
+export { clusterDnsIndex, defaultServiceCidrName, serviceRangeFinalizer, serviceRangeReady } from './reserved-service-addresses.js'
 export {
   isKabukiNodeName,
   isStandIn,
@@ -188,4 +188,4 @@ export {
   standInSettingsMap,
   standInTaint,
   standInTaintedMarker
-} from './stand-ins.js'
+} from './stand-in-node-labels.js'

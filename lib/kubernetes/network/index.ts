@@ -1,6 +1,7 @@
 // Exports the address layout of a cluster and the protocol of its Ingress router.
 
 export { clusterPodRange, hostAlias } from '../../io/sockets/index.js'
+export { endpointAt } from './allowed-endpoint-destinations.js'
 export {
   type AddressConfig,
   apiserverAddress,
@@ -19,8 +20,15 @@ export {
   validateRoutedServiceRange,
   withSecondaryAddress
 } from './cluster-addresses.js'
-export { endpointAt } from './endpoint.js'
-export { hostLinkName } from './host-link.js'
+export {
+  findNetworkProblems,
+  lowPortsCommand,
+  type NetworkStatus,
+  type RoutedNode,
+  routeCommands,
+  routedMachines
+} from './cross-machine-routes.js'
+export { hostLinkName } from './host-veth-commands.js'
 export * from './ingress-router/protocol.js'
 export {
   type Canary,
@@ -41,11 +49,3 @@ export {
   validateAdvertisedAddress
 } from './multi-machine-ranges.js'
 export { addressIn, hostIndexOf, hostPortAddresses, nodeAddressIn, nodeAddressOf, prefixOf } from './node-address.js'
-export {
-  findNetworkProblems,
-  lowPortsCommand,
-  type NetworkStatus,
-  type RoutedNode,
-  routeCommands,
-  routedMachines
-} from './routes.js'

@@ -4,7 +4,7 @@
 // were never requested, are reported with their paths. No field is silently ignored.
 
 import { getOwn, goDurationMs } from '../../runtime/std/index.js'
-import { isMap } from './meta.js'
+import { isMap } from './json-values-and-metadata.js'
 
 export interface IntegerRange {
   readonly min: number

@@ -7,7 +7,7 @@
 // impossible: if a member was removed or moved, or changed from or to null, which readers strip.
 
 import type { ApiObject } from './api-object.js'
-import type { JsonMembers } from './json-members.js'
+import type { JsonMembers } from './json-member-index.js'
 
 const comma = 0x2c
 const openBrace = 0x7b

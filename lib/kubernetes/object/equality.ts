@@ -6,7 +6,7 @@
 // storing fills in non-pointer structs (`zero-values.ts`). A `{}` that appears in only one of two such objects is therefore a
 // real difference.
 
-import { deepEqual, isMap, setOwn, shallowCopy } from './meta.js'
+import { deepEqual, isMap, setOwn, shallowCopy } from './json-values-and-metadata.js'
 import { parseQuantity } from './quantity.js'
 import type { Schemas } from './schema.js'
 import { indexAt, type SchemaIndex, schemaIndexer } from './schema-index.js'

@@ -6,7 +6,7 @@
 
 import { endOfJsonString } from '../../runtime/std/index.js'
 import { narrowInt64 } from './int64.js'
-import { setOwn } from './meta.js'
+import { setOwn } from './json-values-and-metadata.js'
 
 const digitsMin = 16 // The number of digits in 2^53.
 

@@ -4,7 +4,7 @@
 // Paths are strings in upstream's format, such as `spec.containers[0].name` or `metadata.labels[a/b]`.
 
 import { writeJson } from './exact-json.js'
-import type { StatusCause } from './status.js'
+import type { StatusCause } from './status-errors.js'
 
 export interface FieldError {
   readonly reason: FieldErrorReason

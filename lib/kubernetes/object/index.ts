@@ -4,9 +4,9 @@ export type * from './api-object.js'
 export { findCondition, isConditionTrue, removeCondition, setCondition } from './conditions.js'
 export { ConfigReader } from './config-reader.js'
 export { formatConversionError } from './conversion-error.js'
-export { isCustomResource } from './custom-resource.js'
+export { isCustomResource } from './custom-resource-detection.js'
 export { applyDelta, deltaOf, excerptOf } from './delta.js'
-export { evictionOf, isDrained } from './drain.js'
+export { findDuplicateFields, mayHaveDuplicates, strictErrorsInOrder } from './duplicate-json-keys.js'
 export { age, humanDuration } from './duration.js'
 export { sameMap, sameQuantities, sameQuantity, semanticEqual, withSpellingOf } from './equality.js'
 export { readJson, writeJson } from './exact-json.js'
@@ -17,8 +17,26 @@ export { generateName, nameAlphabet, safeEncode } from './generate-name.js'
 export { goText, goType } from './go-format.js'
 export { narrowInt64 } from './int64.js'
 export { checkJsonObject, parseJson } from './json-errors.js'
-export { JsonMembers } from './json-members.js'
+export { JsonMembers } from './json-member-index.js'
 export { type JsonPath, parseJsonPath } from './json-path.js'
+export {
+  apiVersionOf,
+  carryOverMetadata,
+  cloneJson,
+  deepEqual,
+  immutableMessage,
+  isBeingDeleted,
+  isMap,
+  objectKey,
+  replaceMembers,
+  setOwn,
+  shallowCopy,
+  validateAnnotations,
+  validateMetadata,
+  validateMetadataUpdate,
+  validateNames,
+  withSortedKeys
+} from './json-values-and-metadata.js'
 export { everyMap, JsonWriter, type MapIndex, mapsOf } from './json-writer.js'
 export { adaptLabelErrors, adaptLabelMessage } from './label-error-messages.js'
 export {
@@ -51,25 +69,8 @@ export {
   withoutLostFields,
   withoutManagedFields
 } from './managed-fields.js'
-export {
-  apiVersionOf,
-  carryOverMetadata,
-  cloneJson,
-  deepEqual,
-  immutableMessage,
-  isBeingDeleted,
-  isMap,
-  objectKey,
-  replaceMembers,
-  setOwn,
-  shallowCopy,
-  validateAnnotations,
-  validateMetadata,
-  validateMetadataUpdate,
-  validateNames,
-  withSortedKeys
-} from './meta.js'
 export * from './name-validation.js'
+export { evictionOf, isDrained } from './node-drain.js'
 export { controllerOf, controllerReference, hasOwnerOrDeletionState, isControlledBy } from './owner-references.js'
 export { applyJsonPatch, applyMergePatch, applyStrategicMergePatch, type PatchResult } from './patch/index.js'
 export * from './quantity.js'
@@ -89,15 +90,14 @@ export {
   withoutFields
 } from './server-side-apply.js'
 export { checkSizeLimits, nestingMax, valuesMax } from './size-limits.js'
-export type { GroupKind, GroupResource, Status } from './status.js'
-export * as errors from './status.js'
-export { StatusError } from './status.js'
+export type { GroupKind, GroupResource, Status } from './status-errors.js'
+export * as errors from './status-errors.js'
+export { StatusError } from './status-errors.js'
 export { difference, type FieldSet, hasPath, intersection, isEmptySet, pathTexts } from './structured-merge/index.js'
 export * from './table.js'
 export { templatesEqual } from './template-equality.js'
 export { checkZoneName, zoneOffsetMinutes } from './time-zone.js'
 export { formatMicroTime, formatTime, parseTime } from './timestamp.js'
-export { findDuplicateFields, mayHaveDuplicates, strictErrorsInOrder } from './validate-duplicates.js'
 export {
   createValidators,
   type DecodeFailure,

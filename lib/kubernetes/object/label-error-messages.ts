@@ -4,7 +4,7 @@
 // Hundreds of validation rules check labels, and none of them knows the version. Their errors are therefore reworded
 // afterwards, which costs nothing for valid objects.
 
-import type { Gates } from '../gates/index.js'
+import type { Gates } from '../feature-gates/index.js'
 import type { FieldError } from './field-errors.js'
 
 /**

@@ -8,7 +8,7 @@
 import type { ApiObject, ManagedFieldsEntry, ObjectMeta } from './api-object.js'
 import { semanticEqual } from './equality.js'
 import { addError, at, child, type FieldError, invalid, tooLong } from './field-errors.js'
-import { deepEqual, setOwn, shallowCopy } from './meta.js'
+import { deepEqual, setOwn, shallowCopy } from './json-values-and-metadata.js'
 import { byteLength } from './name-validation.js'
 import type { Schemas } from './schema.js'
 import {

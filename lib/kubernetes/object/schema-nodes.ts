@@ -3,10 +3,10 @@
 //
 // Only `validate-schema.ts` uses this file.
 
-import type { CanonicalResult } from './canonical.js'
+import type { CanonicalResult } from './canonical-string-result.js'
 import { writeJson } from './exact-json.js'
 import { pathText } from './field-errors.js'
-import { isMap, setOwn } from './meta.js'
+import { isMap, setOwn } from './json-values-and-metadata.js'
 import { formatQuantity, isCanonicalQuantity, parseQuantity } from './quantity.js'
 import { canonicalBase64, isCanonicalBase64 } from './validate-base64.js'
 import { canonicalTime, isCanonicalTime, type TimePrecision } from './validate-time.js'

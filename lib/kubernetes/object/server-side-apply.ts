@@ -5,6 +5,7 @@
 // longer are removed. Changing a field that another manager owns is a conflict. The inputs are never modified.
 
 import type { ApiObject, ManagedFieldsEntry } from './api-object.js'
+import { deepEqual } from './json-values-and-metadata.js'
 import {
   changesOf,
   entryOf,
@@ -18,7 +19,6 @@ import {
   withoutLostFields,
   withoutManagedFields
 } from './managed-fields.js'
-import { deepEqual } from './meta.js'
 import {
   atomicPaths,
   compare,

@@ -5,7 +5,7 @@
 // here, and a test checks it against every field of the schema.
 
 import { sameQuantity, semanticEqual } from './equality.js'
-import { isMap } from './meta.js'
+import { isMap } from './json-values-and-metadata.js'
 
 /** The zero values of the non-pointer Go fields that a valid template may omit, keyed by `parent.field`. */
 const zeros = new Map<string, unknown>([

@@ -1,10 +1,17 @@
 // Encodes an OpenAPI document as protobuf, which is the format that kubectl requests first.
 //
-// The document is converted to the messages that `messages.ts` describes, and the codec serializes them.
+// The document is converted to the messages that `protobuf-field-mappings.ts` describes, and the codec serializes them.
 
 import { ProtobufCodec, type WireField, type WireType } from '../../runtime/protobuf/index.js'
 import { writeJson } from '../object/index.js'
-import { type MessageMapping, type MessageMappings, openApiV2, openApiV3, type ProtoField, type ProtoFieldType } from './messages.js'
+import {
+  type MessageMapping,
+  type MessageMappings,
+  openApiV2,
+  openApiV3,
+  type ProtoField,
+  type ProtoFieldType
+} from './protobuf-field-mappings.js'
 
 type Values = Record<string, unknown>
 

@@ -3,7 +3,7 @@
 
 import { cidrContains, type Destination } from '../../io/sockets/index.js'
 import { crc32c, type Random } from '../../runtime/std/index.js'
-import type { ProxyRule } from './rules.js'
+import type { ProxyRule } from './service-routing-rules.js'
 
 /**
  * `userspace` is round-robin and tries the next endpoint if one does not respond. `iptables` picks at random, and a dead endpoint fails the

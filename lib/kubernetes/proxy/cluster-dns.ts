@@ -15,7 +15,7 @@ import { type DnsQuestion, type DnsRecord, type DnsResponse, parseReverseName, r
 import { hostAlias } from '../../io/sockets/index.js'
 import { formatIp, parseIp } from '../../runtime/std/index.js'
 import { clusterDomain, type EndpointSlice, type Service } from '../kinds/index.js'
-import { serviceNameLabel } from './rules.js'
+import { serviceNameLabel } from './service-routing-rules.js'
 
 export interface ClusterDnsSource {
   /** Whether the cluster has a DNS name for the host machine. */

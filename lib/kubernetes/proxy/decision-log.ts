@@ -3,7 +3,7 @@
 import type { SocketAddress } from '../../io/sockets/index.js'
 import { joinHostPort } from '../../runtime/std/index.js'
 import type { EndpointChoice, ProxyMode } from './balancer.js'
-import type { ProxyRule } from './rules.js'
+import type { ProxyRule } from './service-routing-rules.js'
 
 const decisionsMax = 256 // The number of decisions that each kube-proxy keeps. The oldest are dropped.
 

@@ -3,7 +3,7 @@
 
 import type { Destination, SocketAddress, Transport } from '../../io/sockets/index.js'
 import { Balancer, type ProxyMode } from './balancer.js'
-import { listenerFingerprint, type ProxyRule, ruleName, type ServiceListener } from './rules.js'
+import { listenerFingerprint, type ProxyRule, ruleName, type ServiceListener } from './service-routing-rules.js'
 
 /** A listener as a kube-proxy reports it. Only those of `kube-dns` come with their rule. */
 export type ReportedListener = ServiceListener & { readonly rule?: ProxyRule }

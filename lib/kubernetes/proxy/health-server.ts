@@ -4,10 +4,10 @@ import type { SocketDataHandler } from '../../io/sockets/index.js'
 import type { Context, Flow } from '../../runtime/actor/index.js'
 import { type ApiClient, resources } from '../client/index.js'
 import type { ProxyMode } from './balancer.js'
-import { ServedPorts } from './served-ports.js'
-import { healthPortOf, serviceHealthResponse } from './service-health.js'
+import { isEligible, pathOf, proxyStatusResponse, statusPorts } from './health-and-metrics.js'
+import { healthPortOf, serviceHealthResponse } from './health-check-node-port.js'
+import { ServedPorts } from './health-port-listeners.js'
 import type { ServiceTracker } from './service-tracker.js'
-import { isEligible, pathOf, proxyStatusResponse, statusPorts } from './status.js'
 
 interface ProxyHealthServerOptions {
   readonly ctx: Context<unknown>

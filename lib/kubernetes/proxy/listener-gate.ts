@@ -7,7 +7,7 @@
 import { type AwaitedBackends, socketsPort } from '../../io/sockets/index.js'
 import type { Context } from '../../runtime/actor/index.js'
 import { addToMultimap, joinHostPort } from '../../runtime/std/index.js'
-import { ruleName, type ServiceListener } from './rules.js'
+import { ruleName, type ServiceListener } from './service-routing-rules.js'
 
 export class ListenerGate {
   readonly #ctx: Pick<Context<unknown>, 'port' | 'tell'>

@@ -3,7 +3,7 @@
 import { cidrContains, type Destination, type NatRule, type NatTarget, socketsPort } from '../../io/sockets/index.js'
 import { ask, type Context, type Flow, sleep } from '../../runtime/actor/index.js'
 import { addressHash, type ProxyMode } from './balancer.js'
-import type { ProxyRule } from './rules.js'
+import type { ProxyRule } from './service-routing-rules.js'
 
 export interface NatView {
   readonly node: string

@@ -5,7 +5,7 @@ import type { Service } from '../kinds/index.js'
 import { Balancer, type ProxyMode } from './balancer.js'
 import { DecisionLog, type ProxyExplanation, ruleFilterOf } from './decision-log.js'
 import { type ReportedListener, reportedListener } from './dns-routes.js'
-import { explainUnproxied, type ProxyRule, ruleName } from './rules.js'
+import { explainUnproxied, type ProxyRule, ruleName } from './service-routing-rules.js'
 
 export interface ProxiedConnection {
   readonly transport: Transport

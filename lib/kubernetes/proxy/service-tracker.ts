@@ -4,7 +4,7 @@
 import { type ApiClient, type ClientContext, Informer, resources } from '../client/index.js'
 import type { EndpointSlice, Node, Service } from '../kinds/index.js'
 import { serviceOf } from './cluster-dns.js'
-import { hasZoneHints, type ProxyNodeView, type ProxyRule, rulesOf } from './rules.js'
+import { hasZoneHints, type ProxyNodeView, type ProxyRule, rulesOf } from './service-routing-rules.js'
 
 export class ServiceTracker {
   readonly #view: ProxyNodeView

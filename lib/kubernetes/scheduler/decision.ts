@@ -6,7 +6,7 @@ import type { Diagnosis } from './framework/diagnosis.js'
 import type { NodeInfo } from './framework/node-info.js'
 import type { PodInfo } from './framework/pod-info.js'
 import type { PreemptionCandidates } from './preemption.js'
-import type { VolumeChoice } from './volumes/storage.js'
+import type { VolumeChoice } from './volumes/storage-cache.js'
 
 export type SchedulingDecision = BindDecision | UnschedulableDecision | FailedDecision | ExtenderNodesRequest | ExtenderVictimsRequest
 

@@ -1,7 +1,7 @@
 // Lists the kinds of object that the scheduler watches, and how each updates its cache. To watch another kind, add one entry.
 
 import { type Resource, resources } from '../client/index.js'
-import type { Gates } from '../gates/index.js'
+import type { Gates } from '../feature-gates/index.js'
 import type { Container, Pod } from '../kinds/index.js'
 import { type ApiObject, objectKey } from '../object/index.js'
 import type { Scheduler } from './scheduler.js'

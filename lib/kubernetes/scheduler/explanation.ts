@@ -5,11 +5,11 @@
 // plugins and code, and changes no state.
 
 import type { Cluster } from './cache/cluster.js'
+import { NodeSearch, runPreFilters, scoreBy } from './filter-and-score.js'
 import type { NodeInfo } from './framework/node-info.js'
 import type { Plugin, Rejection } from './framework/plugin.js'
 import type { PodInfo } from './framework/pod-info.js'
 import { defaultPlugins } from './plugins/index.js'
-import { NodeSearch, runPreFilters, scoreBy } from './schedule.js'
 
 export interface PluginVerdict {
   readonly name: string

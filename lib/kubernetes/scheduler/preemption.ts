@@ -7,11 +7,11 @@ import { integerBelow, type Random } from '../../runtime/std/index.js'
 import { findCondition, parseTime } from '../object/index.js'
 import type { Cluster } from './cache/cluster.js'
 import type { SchedulerProfile } from './config/profile.js'
+import { checkNode } from './filter-and-score.js'
 import { type Diagnosis, formatFitError } from './framework/diagnosis.js'
 import type { NodeInfo } from './framework/node-info.js'
 import { type Rejection, rejection } from './framework/plugin.js'
 import type { PodInfo } from './framework/pod-info.js'
-import { checkNode } from './schedule.js'
 
 export type Preemption =
   | { readonly node: string; readonly victims: readonly PodInfo[]; readonly message: ''; readonly clearNomination: false }

@@ -6,9 +6,8 @@
 // `bindFailed` is called or the pod is deleted. This class does no leader election, so the caller must be the leader.
 
 import type { Random } from '../../runtime/std/index.js'
-import type { Gates } from '../gates/index.js'
+import type { Gates } from '../feature-gates/index.js'
 import type { Node, Pod } from '../kinds/index.js'
-import { Batches } from './batches.js'
 import { Cluster } from './cache/cluster.js'
 import { defaultProfile, defaultSchedulerName, type SchedulerProfile } from './config/profile.js'
 import type {
@@ -21,15 +20,16 @@ import type {
 } from './decision.js'
 import { claimToFree, reserveDevices } from './device-decisions.js'
 import { defaultBindingTimeoutMs } from './dra/binding-conditions.js'
+import { Batches } from './equivalent-pod-batches.js'
 import type { ExtenderResult } from './extenders/extender.js'
+import { checkNode, findNodes, scoreNodes, selectBestNode } from './filter-and-score.js'
 import { type Diagnosis, formatFitError, noNodesMessage } from './framework/diagnosis.js'
 import type { NodeFacts, NodeInfo } from './framework/node-info.js'
 import { type ClusterEvent, type Plugin, PluginError } from './framework/plugin.js'
 import { type PodInfo, podInfo, uidOf } from './framework/pod-info.js'
 import { findVictims, type Preemption, type PreemptionCandidate, preempt } from './preemption.js'
 import { type BackOffLimits, type QueuedPod, SchedulingQueue } from './queue.js'
-import { checkNode, findNodes, scoreNodes, selectBestNode } from './schedule.js'
-import type { VolumeChoice } from './volumes/storage.js'
+import type { VolumeChoice } from './volumes/storage-cache.js'
 
 export interface SchedulerOptions {
   readonly random: Random

@@ -2,8 +2,8 @@
 // deadlines. It also defines the queues in which the dispatcher schedules these entries.
 
 import { Heap, type HeapMember, LinkedQueue, type LinkedQueueNode, unlink } from '../std/index.js'
+import { type Clock, selectByClock } from './actor-definition.js'
 import type { Cell } from './cell.js'
-import { type Clock, selectByClock } from './contract.js'
 import type { ActorMetrics } from './dispatcher-host.js'
 import type { Effect } from './envelope.js'
 import { Mailbox } from './mailbox.js'

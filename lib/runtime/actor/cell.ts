@@ -7,9 +7,9 @@
 
 import type { Random } from '../std/index.js'
 import { getOwn } from '../std/index.js'
+import type { ActorDetails, Clock, DeferredReply, Delay, Failure, Flow, Sink } from './actor-definition.js'
+import { Rejection } from './actor-definition.js'
 import { createCellContext } from './context.js'
-import type { ActorDetails, Clock, DeferredReply, Delay, Failure, Flow, Sink } from './contract.js'
-import { Rejection } from './contract.js'
 import type { ActorFacts, AnyActor, Effect, Envelope } from './envelope.js'
 import { isFlow } from './flow.js'
 import { type FlowOwner, FlowRunner } from './flow-runner.js'
@@ -17,9 +17,9 @@ import { type IncomingRequest, IncomingRequests, type RequestKey } from './incom
 import { type CallerCell, IncomingStreams } from './incoming-streams.js'
 import { OutgoingRequests } from './outgoing-requests.js'
 import { OutgoingStreams } from './outgoing-streams.js'
+import { type Clocks, type FlowRun, type Wait, Waits } from './pending-deadlines.js'
 import type { SinkOwner, SinkState } from './stream.js'
 import { TurnUndoLog } from './turn-undo-log.js'
-import { type Clocks, type FlowRun, type Wait, Waits } from './waits.js'
 
 export class Cell implements SinkOwner, CallerCell, FlowOwner {
   readonly address: string

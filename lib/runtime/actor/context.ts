@@ -5,10 +5,10 @@
 // reads some of them.
 
 import type { Random } from '../std/index.js'
+import type { Clock, DeferredReply, Flow, FlowHandle, HandlerContext, PortKind, SpawnOptions } from './actor-definition.js'
 import type { Cell } from './cell.js'
-import type { Clock, DeferredReply, Flow, FlowHandle, HandlerContext, PortKind, SpawnOptions } from './contract.js'
 import { type ActorFacts, type AnyActor, machineOf } from './envelope.js'
-import type { FlowRun } from './waits.js'
+import type { FlowRun } from './pending-deadlines.js'
 
 type AnyHandlerContext = HandlerContext<any, string, any>
 

@@ -2,7 +2,7 @@
 
 import type { Random } from '../std/index.js'
 import type { ActorFacts, AnyActor, Envelope, SpawnEffect } from './envelope.js'
-import type { Clocks } from './waits.js'
+import type { Clocks } from './pending-deadlines.js'
 
 /** The reason for a turn that does not handle a message. */
 export type TurnTrigger = 'start' | 'timer' | 'settled'

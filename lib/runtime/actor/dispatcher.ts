@@ -11,14 +11,14 @@
 // - Only one turn runs at a time.
 // - The notification of an actor's exit arrives after all messages that the actor sent.
 
-import { ActivityInspector } from './activity.js'
+import type { Clock } from './actor-definition.js'
 import { ActorEntry, ActorQueue, type ActorQueueNode, WakeupQueue } from './actor-entry.js'
 import { Cell } from './cell.js'
-import type { Clock } from './contract.js'
 import { type ActorMetrics, createPort, type DispatcherCounters, type DispatcherHost, type TurnTrigger } from './dispatcher-host.js'
 import { type AnyActor, downNotice, type Effect, type Envelope, isPort, type SpawnEffect } from './envelope.js'
 import { EnvelopeRouter, type RouterOwner } from './envelope-router.js'
 import { exitNotifications } from './exit-notifications.js'
+import { ActivityInspector } from './idle-detection.js'
 import { MachineClocks } from './machine-clock.js'
 
 const turnsPerSlice = 64 // An actor yields to the next actor of the thread after this many turns.

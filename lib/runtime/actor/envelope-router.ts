@@ -4,8 +4,8 @@
 // An undeliverable request gets a failure reply, so that the caller does not keep waiting. Envelopes that expect no
 // reply are counted as dead letters.
 
+import type { Failure } from './actor-definition.js'
 import type { ActorEntry } from './actor-entry.js'
-import type { Failure } from './contract.js'
 import type { DispatcherCounters, DispatcherHost } from './dispatcher-host.js'
 import { downNotice, type Envelope, failureFor, isPort, ownerOf } from './envelope.js'
 

@@ -2,7 +2,7 @@
 //
 // All envelopes have the same fields, so the code that encodes and dispatches them sees only one V8 hidden class.
 
-import type { ActorDetails, Delay, Failure } from './contract.js'
+import type { ActorDetails, Delay, Failure } from './actor-definition.js'
 
 /**
  * - `tell`, `ask`, `open`: user messages. `life` and `id` say where to send the response.

@@ -2,13 +2,13 @@
 //
 // This code is unaware of turns. The cell commits or rolls back the changes that a step makes.
 
-import type { FlowStep } from './contract.js'
+import type { FlowStep } from './actor-definition.js'
 import type { Envelope } from './envelope.js'
 import type { IncomingStreams } from './incoming-streams.js'
 import type { OutgoingRequests } from './outgoing-requests.js'
 import type { OutgoingStreams } from './outgoing-streams.js'
+import type { FlowRun, Waits } from './pending-deadlines.js'
 import type { SinkState } from './stream.js'
-import type { FlowRun, Waits } from './waits.js'
 
 export interface FlowOwner {
   /** The message that the current turn is handling. */

@@ -1,7 +1,20 @@
 // Provides the operations that a flow can wait for with `yield*`, and functions for failing a request. Waiting ends the current turn.
 
-import type { AskName, Clock, Failure, Flow, MessageBody, Outcome, Ref, Reply, Sink, Source, StreamItem, StreamName } from './contract.js'
-import { Rejection } from './contract.js'
+import type {
+  AskName,
+  Clock,
+  Failure,
+  Flow,
+  MessageBody,
+  Outcome,
+  Ref,
+  Reply,
+  Sink,
+  Source,
+  StreamItem,
+  StreamName
+} from './actor-definition.js'
+import { Rejection } from './actor-definition.js'
 
 /** The default number of items by which a producer may be ahead of its consumer. */
 export const streamWindowDefault = 256

@@ -4,8 +4,8 @@
 // A request that gets an immediate reply is never added, so the common case has no overhead.
 
 import type { Envelope } from './envelope.js'
+import type { FlowRun, Wait } from './pending-deadlines.js'
 import type { SinkState } from './stream.js'
-import type { FlowRun, Wait } from './waits.js'
 
 export interface IncomingRequest {
   readonly request: Envelope

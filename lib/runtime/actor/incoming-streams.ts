@@ -1,10 +1,10 @@
 // Tracks the streams that an actor consumes. It buffers their items, resumes the flows that read them, and sends credit
 // to their producers.
 
-import type { Failure, Flow, Source, StreamBatch } from './contract.js'
+import type { Failure, Flow, Source, StreamBatch } from './actor-definition.js'
 import type { Effect, Envelope } from './envelope.js'
+import { type FlowRun, neverMs, type Wait, type Waits } from './pending-deadlines.js'
 import { ReceiveBuffer } from './stream.js'
-import { type FlowRun, neverMs, type Wait, type Waits } from './waits.js'
 
 /** The part of a cell that is needed to send requests and consume streams. */
 export interface CallerCell {

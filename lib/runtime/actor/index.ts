@@ -1,8 +1,6 @@
 // The core of the actor runtime, which both hosts share. It defines what an actor is, and contains the cell, the
 // dispatcher and streams. No other code calls an actor's handlers.
 
-export { type Activity, type BriefWait, busyActivity } from './activity.js'
-export { Cell } from './cell.js'
 export {
   type Actor,
   type ActorDetails,
@@ -27,7 +25,28 @@ export {
   type Source,
   type Stream,
   type StreamBatch
-} from './contract.js'
+} from './actor-definition.js'
+export {
+  addConditions,
+  allOthers,
+  conditionBetween,
+  type LinkEnd,
+  outside,
+  type TrafficRule,
+  worstCondition
+} from './address-link-faults.js'
+export { Cell } from './cell.js'
+export {
+  corruptByte,
+  type DiskCondition,
+  type FileChunk,
+  fileChunkBytesMax,
+  isFileName,
+  type JournalMark,
+  type JournalSegment,
+  nonEmptyJournalMark,
+  sectorBytes
+} from './disk-volume.js'
 export { Dispatcher } from './dispatcher.js'
 export type { ActorMetrics, DispatcherCounters, DispatcherHost, PortFactory, Tracer, TurnTrigger } from './dispatcher-host.js'
 export {
@@ -44,6 +63,7 @@ export {
   type SpawnEffect
 } from './envelope.js'
 export { ask, delay, failIndefinitely, isFlow, open, propagateFailure, reject, sleep, waitForCredit } from './flow.js'
+export { type Activity, type BriefWait, busyActivity } from './idle-detection.js'
 export {
   failureDetectionMs,
   isRejecting,
@@ -57,15 +77,3 @@ export { type ClockCondition, type ClockSettings, clockSettingsOf } from './mach
 export { type JoinProtocol, ParallelFlows } from './parallel-flows.js'
 export { definePort, rejectOnThrow } from './port.js'
 export { type CrashHistory, decideRestart, emptyCrashHistory, type RestartPolicy, restartPolicyDefault } from './supervision.js'
-export { addConditions, allOthers, conditionBetween, type LinkEnd, outside, type TrafficRule, worstCondition } from './traffic-rules.js'
-export {
-  corruptByte,
-  type DiskCondition,
-  type FileChunk,
-  fileChunkBytesMax,
-  isFileName,
-  type JournalMark,
-  type JournalSegment,
-  nonEmptyJournalMark,
-  sectorBytes
-} from './volume.js'

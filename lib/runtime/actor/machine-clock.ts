@@ -11,7 +11,7 @@ import { getOwn } from '../std/index.js'
 import type { ActorEntry, WakeupQueue } from './actor-entry.js'
 import type { Cell } from './cell.js'
 import { machineOf } from './envelope.js'
-import type { Clocks } from './waits.js'
+import type { Clocks } from './pending-deadlines.js'
 
 export interface ClockCondition {
   /** How far the machine's wall clock is ahead. A negative value sets it behind. */

@@ -1,10 +1,10 @@
 // Tracks the requests that an actor has sent and that have no reply yet. Each is stored by ID, with its deadline and
 // the flow that waits for it.
 
-import type { Failure, FlowStep, Outcome } from './contract.js'
+import type { Failure, FlowStep, Outcome } from './actor-definition.js'
 import type { Effect, Envelope } from './envelope.js'
 import type { CallerCell, IncomingStreams } from './incoming-streams.js'
-import type { FlowRun, Wait, Waits } from './waits.js'
+import type { FlowRun, Wait, Waits } from './pending-deadlines.js'
 
 export class OutgoingRequests {
   /** The ID of the most recent request. IDs increase within one incarnation of the actor. */

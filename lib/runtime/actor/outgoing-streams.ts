@@ -2,8 +2,8 @@
 
 import type { Envelope } from './envelope.js'
 import type { IncomingRequests, RequestKey } from './incoming-requests.js'
+import { type FlowRun, neverMs, type Wait, type Waits } from './pending-deadlines.js'
 import { type SinkOwner, SinkState } from './stream.js'
-import { type FlowRun, neverMs, type Wait, type Waits } from './waits.js'
 
 export class OutgoingStreams {
   readonly #owner: SinkOwner

@@ -3,7 +3,7 @@
 //
 // The actor must forward its `join` message to the `join` method.
 
-import type { DeferredReply, Flow, FlowHandle, Ref } from './contract.js'
+import type { DeferredReply, Flow, FlowHandle, Ref } from './actor-definition.js'
 import { ask } from './flow.js'
 
 export interface JoinProtocol {

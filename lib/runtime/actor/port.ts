@@ -1,6 +1,6 @@
 // Shared functions for implementing ports, the actors through which other actors do I/O.
 
-import type { Actor, Protocol, Rejection } from './contract.js'
+import type { Actor, Protocol, Rejection } from './actor-definition.js'
 import type { AnyActor } from './envelope.js'
 import { reject } from './flow.js'
 

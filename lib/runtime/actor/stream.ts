@@ -3,7 +3,7 @@
 // The consumer receives the producer's items in order and exactly once, or else the stream fails. A lost envelope
 // leaves a gap, which fails the stream. The producer is at most `window` items ahead of what the consumer has read.
 
-import type { Failure, Rejection, Sink } from './contract.js'
+import type { Failure, Rejection, Sink } from './actor-definition.js'
 import type { Effect } from './envelope.js'
 
 /** The part of a cell that a sink uses. */

@@ -5,8 +5,8 @@
 // The actor's own state is not covered. A guarded actor must keep that consistent itself.
 
 import type { IncomingRequest, IncomingRequests } from './incoming-requests.js'
+import type { FlowRun, Wait, Waits } from './pending-deadlines.js'
 import type { SinkState } from './stream.js'
-import type { FlowRun, Wait, Waits } from './waits.js'
 
 export class TurnUndoLog {
   /** Whether there are changes to commit or roll back. Most turns make none. */

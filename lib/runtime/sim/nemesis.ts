@@ -7,7 +7,7 @@
 
 import { forkSeed, type Random, seededRandom } from '../std/index.js'
 import { type FileLossKind, fileLossKinds } from './disk.js'
-import { InjectionLog, pickStable } from './injection.js'
+import { InjectionLog, pickStable } from './fault-injection.js'
 import { rootMachine, type World } from './world.js'
 import { healWorld, injectChange, type WorldChange } from './world-change.js'
 

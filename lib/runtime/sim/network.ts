@@ -6,7 +6,7 @@ import { inFlightMax, isUserMessage, MachineLink, type ThreadLink } from './link
 import type { WorldObserver } from './observer.js'
 import type { SimThread } from './thread.js'
 import { SimEvent, type Timeline } from './timeline.js'
-import type { SimTrace } from './trace.js'
+import type { SimTrace } from './trace-hash.js'
 
 export interface NetworkOptions {
   /** The base delay between two machines is picked at random from this range, once for each direction. */

@@ -10,7 +10,7 @@ import {
   summarizeMessage,
   type TraceRecord
 } from '../trace/index.js'
-import { describeWorldChange, isHarmful } from './describe-change.js'
+import { describeWorldChange, isHarmful } from './describe-world-change.js'
 import type { SimThread } from './thread.js'
 import type { World } from './world.js'
 import type { WorldChange } from './world-change.js'

@@ -20,7 +20,7 @@ import { forkSeed, integerBelow, LinkedQueue, type Random, seededRandom, unlink 
 import { SimClient } from './client.js'
 import { SimClock } from './clock.js'
 import { type DiskOptions, diskDefaults } from './disk.js'
-import type { Interceptor } from './interceptor.js'
+import type { Interceptor } from './effect-interceptor.js'
 import { SimMachine } from './machine.js'
 import { deepFreeze, freezeOrCopy } from './message-isolation.js'
 import { type NetworkOptions, networkDefaults, SimNetwork } from './network.js'
@@ -28,7 +28,7 @@ import { ObserverFeed, type WorldObserver } from './observer.js'
 import type { SimThread } from './thread.js'
 import { powerLostReason, ThreadExitNotifier } from './thread-exit-notifier.js'
 import { Timeline } from './timeline.js'
-import { type LogListener, SimTrace } from './trace.js'
+import { type LogListener, SimTrace } from './trace-hash.js'
 
 /** The services available to a simulated port. They are valid until the port's thread exits. */
 export interface SimPortServices {

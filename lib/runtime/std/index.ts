@@ -3,9 +3,11 @@
 export { assert, unreachable } from './assert.js'
 export { decodeBase64, decodeBase64Url, encodeBase64, encodeBase64Url, tryAtob } from './base64.js'
 export { compareBytes, concatBytes, equalBytes, hexOf, toBinaryString } from './bytes.js'
+export { decodePackedValue, isPacked, packThresholdBytes, packValue, unpackedLength, unpackPrefix } from './compressed-value.js'
 export { crc32c } from './crc32c.js'
 export { type DerValue, derTags, readDer } from './der.js'
 export { formatDuration, parseDuration } from './duration.js'
+export { toPrintable, toPrintableLine } from './escape-control-characters.js'
 export { endOfJsonString, escapeForYaml, percentDecode, percentEncode } from './escaping.js'
 export { matchesGlob } from './glob.js'
 export { goDurationMs, parseGoDuration } from './go-duration.js'
@@ -31,10 +33,8 @@ export { LinkedQueue, type LinkedQueueNode, unlink } from './linked-queue.js'
 export { addToMultimap, binarySearch } from './lists.js'
 export { lzCompress, lzDecompress } from './lz77.js'
 export { getOwn, setOwn } from './own-keys.js'
-export { decodePackedValue, isPacked, packThresholdBytes, packValue, unpackedLength, unpackPrefix } from './packed-value.js'
 export { isWithin } from './paths.js'
 export { formatPem, type PemBlock, readPem } from './pem.js'
-export { toPrintable, toPrintableLine } from './printable.js'
 export {
   DurationHistogram,
   formatFamilies,

@@ -1,11 +1,11 @@
 // Defines the services that a thread offers to its real (not simulated) ports, and how each kind of port is loaded.
 
 import type { PortFactory } from '../actor/index.js'
+import type { PauseChange } from './between-turn-checks.js'
 import type { ClusterClock } from './clocks/cluster-clock.js'
 import type { ThreadDirectory } from './control-protocol.js'
 import type { Journal } from './disk/journal.js'
 import type { NetworkFaults } from './links/network-faults.js'
-import type { PauseChange } from './turn-guard.js'
 
 export interface PortServices {
   journal(owner: string): Journal

@@ -6,7 +6,7 @@
 
 import { availableParallelism } from 'node:os'
 import { Piscina } from 'piscina'
-import { withoutPreloads } from './preloads.js'
+import { withoutPreloads } from './strip-preload-options.js'
 
 export interface SeedPoolOptions {
   /** The number of workers. The default is one per core. */

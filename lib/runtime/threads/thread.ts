@@ -18,6 +18,7 @@ import {
   type SpawnEffect
 } from '../actor/index.js'
 import { type Random, seededRandom } from '../std/index.js'
+import { TurnGuard } from './between-turn-checks.js'
 import type { ClusterClock } from './clocks/cluster-clock.js'
 import { WakeupTimer } from './clocks/wakeup-timer.js'
 import {
@@ -39,7 +40,6 @@ import { SpinWait } from './spin-wait.js'
 import { StartupBuffer } from './startup-buffer.js'
 import type { ThreadOptions } from './thread-options.js'
 import { createTraceWriter, type TraceWriter, threadLoadOf } from './trace/trace-writer.js'
-import { TurnGuard } from './turn-guard.js'
 
 const incarnationsPerThread = 2 ** 24
 const turnsPerDrain = 20_000 // After this many turns, the thread yields to the event loop so that sockets and timers are served.

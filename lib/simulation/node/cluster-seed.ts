@@ -9,11 +9,11 @@ import { find, loadAll } from '../../../actors/catalog.js'
 import type { SimulatedClusterSpec } from '../../faults/sim/index.js'
 import { readResource } from '../../io/resources/node/port.js'
 import { selectControllers } from '../../kubernetes/controllers/index.js'
-import { kubernetesVersions, versionedResourceName } from '../../kubernetes/gates/index.js'
+import { kubernetesVersions, versionedResourceName } from '../../kubernetes/feature-gates/index.js'
 import { buildTopology, defaultClusterConfig, simulatedEnvironment } from '../../topology/index.js'
 import { type ClusterActors, type RunListener, runSeedRequest, type SeedRequest, type SeedResponse } from '../../workloads/index.js'
+import { wireCopy } from './message-codec-copy.js'
 import { schemasUrl } from './module-urls.js'
-import { wireCopy } from './wire-copy.js'
 
 if (!existsSync(schemasUrl)) throw new Error(`${fileURLToPath(schemasUrl)} is missing: \`npm run build\` makes it`)
 

@@ -2,8 +2,8 @@
 
 export { type GuidedSearchResult, guidedRunsPerSeedDefault, guidedSearch, shrinkSteps } from './guided-search.js'
 export { seedModuleUrlOf, seedPoolUrl, systemSeedModuleUrlOf } from './module-urls.js'
-export { stagedRunner } from './staged-runner.js'
+export { stagedRunner } from './staged-seed-runner.js'
 
 /** The experiment host loads every actor, so it is imported lazily, only by commands that run an experiment. */
-export const loadSimulatedExperiment = () => import('./experiment-host.js')
+export const loadSimulatedExperiment = () => import('./run-chaos-experiment.js')
 export type { SystemSeedResult } from './system-seed.js'

@@ -2,7 +2,7 @@
 
 import { load } from '../../../actors/catalog.js'
 import { type RunListener, runSeedRequest, type SeedRequest, type SeedResponse } from '../../workloads/index.js'
-import { wireCopy } from './wire-copy.js'
+import { wireCopy } from './message-codec-copy.js'
 
 const store = await load('store')
 

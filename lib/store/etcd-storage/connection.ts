@@ -1,6 +1,6 @@
 // Sends calls to an external etcd cluster and fails over between its members.
 //
-// - A member is verified before its first use and again after a failure (`verification.ts`). It gets no requests until
+// - A member is verified before its first use and again after a failure (`member-verification.ts`). It gets no requests until
 //   it passes.
 // - A read is retried on the next member after any member failure. A write is retried only if it definitely had no
 //   effect.
@@ -11,11 +11,11 @@ import { type GrpcConnectOptions, grpcClientPort } from '../../io/grpc-client/in
 import { ask, type Context, type Flow, failIndefinitely, type Outcome, Rejection, reject, sleep } from '../../runtime/actor/index.js'
 import { ProtobufCodec, type ProtobufDescriptor } from '../../runtime/protobuf/index.js'
 import { formatRestoredMessage, type StorageProtocol } from '../storage/index.js'
-import { isMemberFailure, isTimeout, toStorageRejection } from './failures.js'
+import { isMemberFailure, isTimeout, toStorageRejection } from './error-translation.js'
 import { KeyPrefix } from './key-prefix.js'
+import { type Call, checkPermissions, type VerificationFailure, verifyMember } from './member-verification.js'
 import { type EtcdHeader, isKeyField } from './messages.js'
-import { ObservedHistory } from './observed-history.js'
-import { type Call, checkPermissions, type VerificationFailure, verifyMember } from './verification.js'
+import { ObservedHistory } from './restore-detection.js'
 
 export interface EtcdConfig {
   readonly servers: readonly string[]

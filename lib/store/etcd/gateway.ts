@@ -31,13 +31,13 @@ import {
 import { type MethodDescriptor, ProtobufCodec, type ProtobufDescriptor, WireFormatError } from '../../runtime/protobuf/index.js'
 import type { StoreMemberProtocol, StoreStatus } from '../member/index.js'
 import type { StoreWatch, StoreWatchBatch } from '../storage/index.js'
-import { callerOf } from './caller.js'
+import { callerOf } from './caller-identity.js'
+import { clusterIdOf, memberIdOf } from './cluster-and-member-ids.js'
 import { etcdErrors, isRetryable, isRetryableRead } from './errors.js'
-import { clusterIdOf, memberIdOf } from './identity.js'
+import { streamHandlers, unaryHandlers } from './grpc-method-table.js'
 import type { ResponseHeader } from './messages.js'
 import { type OpenStream, RpcError, type StreamHandler, type UnaryHandler } from './method-handler.js'
 import { deliveryTimeoutMs, estimateResponseBytes, isLargeRead, ResponseLimiter, smallResponseBytesMax } from './response-limiter.js'
-import { streamHandlers, unaryHandlers } from './services.js'
 import { WatchGroups } from './watch.js'
 
 export type EtcdProtocol = GrpcOwner

@@ -1,7 +1,7 @@
 // Implements etcd's Maintenance service: Status, Hash, HashKV, Alarm, MoveLeader and Defragment.
 
 import { alarmNames, type StoreAlarm, type StoreAlarmType } from '../storage/index.js'
-import { findMemberAddress } from './cluster.js'
+import { findMemberAddress } from './cluster-service.js'
 import { etcdErrors } from './errors.js'
 import type { Gateway } from './gateway.js'
 import { RpcError, toRpcError, type UnaryHandler } from './method-handler.js'

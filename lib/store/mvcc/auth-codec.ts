@@ -2,7 +2,7 @@
 
 import { unreachable } from '../../runtime/std/index.js'
 import { type Auth, type AuthChange, accessTypes, type Permission, type Role, type User } from '../auth/index.js'
-import type { ByteReader, ByteWriter } from './bytes.js'
+import type { ByteReader, ByteWriter } from './byte-reader-writer.js'
 import { keyOfText, textOfKey } from './key.js'
 
 /** The index of each type is its code in the log. */

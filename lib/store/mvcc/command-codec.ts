@@ -14,7 +14,7 @@ import { assert, unreachable } from '../../runtime/std/index.js'
 import { anonymous, type Caller } from '../auth/index.js'
 import { alarmTypes } from './alarm.js'
 import { readAuthChange, readText, writeAuthChange, writeText } from './auth-codec.js'
-import { ByteReader, ByteWriter, createKeyCache } from './bytes.js'
+import { ByteReader, ByteWriter, createKeyCache } from './byte-reader-writer.js'
 import { type ClearAlarm, type Command, type Compare, compareResults, type Op, type Put, type RaiseAlarm, type Txn } from './command.js'
 import { type RangeQuery, sortOrders, sortTargets } from './range-query.js'
 

@@ -3,7 +3,7 @@
 
 export { type Alarm, quotaCostOf } from './alarm.js'
 export { checkLeaseAccess } from './authorization.js'
-export { ByteReader, ByteWriter } from './bytes.js'
+export { ByteReader, ByteWriter } from './byte-reader-writer.js'
 export type { Command, CommandResult, Compare, Delete, Op, OpResult, Put, RangeOp, Txn } from './command.js'
 export { CommandReader, CommandWriter } from './command-codec.js'
 export { bytesOfKey, type KeyRange, keyOfBytes, keyOfText, prefixEnd, rangeContains, textOfKey } from './key.js'

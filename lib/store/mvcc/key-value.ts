@@ -2,7 +2,7 @@
 
 export interface KeyValue {
   readonly key: string
-  /** The value in packed form (lib/runtime/std/packed-value.ts). The log, snapshots and other members use the same form. */
+  /** The value in packed form (lib/runtime/std/compressed-value.ts). The log, snapshots and other members use the same form. */
   readonly value: Uint8Array
   readonly createRevision: number
   readonly modRevision: number

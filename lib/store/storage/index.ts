@@ -1,6 +1,6 @@
 // This module defines the interface that the apiserver requires of a store.
 
-export { formatRestoredMessage } from './restored-message.js'
+export { formatRestoredMessage } from './restored-store-error.js'
 export type {
   StoreAccess,
   StoreAuthChange,

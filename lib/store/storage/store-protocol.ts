@@ -162,7 +162,7 @@ export interface StoreRange {
   readonly maxCreateRevision?: number | undefined
   /**
    * If this is set, large values may be returned in the packed form in which they are stored
-   * (lib/runtime/std/packed-value.ts). Otherwise they are unpacked.
+   * (lib/runtime/std/compressed-value.ts). Otherwise they are unpacked.
    */
   readonly packed?: boolean | undefined
   readonly serializable?: boolean | undefined // Reads from this member's local state, which may be stale but never moves backward.
@@ -216,7 +216,7 @@ export interface StoreTxn {
   readonly compares: readonly StoreCompare[]
   readonly success: readonly StoreOp[]
   readonly failure: readonly StoreOp[]
-  /** Whether the values of the puts are packed (lib/runtime/std/packed-value.ts). Compare operands and returned values are not packed. */
+  /** Whether the values of the puts are packed (lib/runtime/std/compressed-value.ts). Compare operands and returned values are not packed. */
   readonly packed?: boolean | undefined
   /** The cluster needs this write to keep running: a full store accepts it if it is small (lib/store/member/kv/quota.ts). */
   readonly mayUseReserve?: boolean | undefined

@@ -23,7 +23,7 @@
 import { crc32c, decodeUtf8 } from '../../runtime/std/index.js'
 
 /**
- * Version 2 allows packed values in commands (lib/runtime/std/packed-value.ts). An older program would return them without
+ * Version 2 allows packed values in commands (lib/runtime/std/compressed-value.ts). An older program would return them without
  * unpacking them.
  */
 export const formatVersion = 2

@@ -1,5 +1,5 @@
 // The public types of `kabuki/actors`: a user's actor, and a system of actors. Every name here must stay compatible, so the file imports
-// nothing and exposes less than lib/runtime/actor/contract.ts, which may change.
+// nothing and exposes less than lib/runtime/actor/actor-definition.ts, which may change.
 
 declare const accepts: unique symbol
 declare const refusal: unique symbol

@@ -6,7 +6,7 @@ import { readFileSync, statSync } from 'node:fs'
 import * as path from 'node:path'
 import { decodeTextFile } from '../../runtime/std/index.js'
 import { compiledModuleName, entryPointName, shadowedGlobalNames } from '../index.js'
-import { probesName, SourceError, type TranslatedFile, translate } from './translate.js'
+import { probesName, SourceError, type TranslatedFile, translate } from './transpile-file.js'
 
 const filesMax = 200
 const fileBytesMax = 1 << 20

@@ -6,7 +6,7 @@
 // interchangeable. A state covers two facts of all actors, because with all facts at once nearly every moment would be
 // new.
 
-import type { Fields } from '../steps/index.js'
+import type { Fields } from '../fault-steps/index.js'
 
 /** Facts and actors beyond these limits are ignored, because the work grows with the number of pairs. */
 const columnsMax = 32

@@ -5,7 +5,7 @@
 //
 // A search rule can therefore match more events by giving only the first lines.
 
-import type { ActorEvent, Fields } from '../steps/index.js'
+import type { ActorEvent, Fields } from '../fault-steps/index.js'
 import { isWord } from './abstract-states.js'
 
 const outlineKeysMax = 12

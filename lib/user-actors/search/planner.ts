@@ -4,11 +4,11 @@
 // Guarantee: the plans depend only on the first seed and on the order of calls.
 
 import { integerBelow, pick, type Random, seededRandom } from '../../runtime/std/index.js'
-import { type ActionName, isMessageAction } from '../steps/index.js'
-import type { SearchBounds } from './bounds.js'
+import { type ActionName, isMessageAction } from '../fault-steps/index.js'
 import { anySendPrefix } from './event-classes.js'
-import { type PlanResult, releaseTriggers, type SearchPlan, type SearchRule } from './plan.js'
+import type { SearchBounds } from './fault-bounds.js'
 import { RuleTargets } from './rule-targets.js'
+import { type PlanResult, releaseTriggers, type SearchPlan, type SearchRule } from './search-plan.js'
 import { type FaultProfileName, faultProfiles, type SearchStrategy, strategies } from './strategies.js'
 import { pickWeighted } from './weighted-choice.js'
 

@@ -1,10 +1,10 @@
 // Records the event classes seen in earlier runs, and chooses among them the targets for new rules.
 
 import type { Random } from '../../runtime/std/index.js'
-import { type ActionName, type EventKind, isMessageAction } from '../steps/index.js'
-import { actionsByEventKind } from './bounds.js'
+import { type ActionName, type EventKind, isMessageAction } from '../fault-steps/index.js'
 import { classTypePrefix, followsChange, isLateSave } from './event-classes.js'
-import type { PlanResult } from './plan.js'
+import { actionsByEventKind } from './fault-bounds.js'
+import type { PlanResult } from './search-plan.js'
 import { pickWeighted } from './weighted-choice.js'
 
 interface Target {

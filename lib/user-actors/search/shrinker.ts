@@ -5,8 +5,8 @@
 
 import { integerBelow, type Random, seededRandom } from '../../runtime/std/index.js'
 import type { RunFailure } from '../index.js'
-import type { SearchBounds } from './bounds.js'
-import type { PlanResult, ReplayInput, SearchPlan } from './plan.js'
+import type { SearchBounds } from './fault-bounds.js'
+import type { PlanResult, ReplayInput, SearchPlan } from './search-plan.js'
 
 export interface FailingRun extends ReplayInput {
   readonly strikes: readonly number[]

@@ -2,7 +2,7 @@
 // each other. For example, a bug that needs two precise crashes is rarely triggered while half of the messages are lost
 // (swarm testing: Groce et al., 2012).
 
-import type { ActionName } from '../steps/index.js'
+import type { ActionName } from '../fault-steps/index.js'
 
 export interface FaultProfile {
   /** An action that is listed twice is twice as likely. */

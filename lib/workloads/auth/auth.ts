@@ -3,7 +3,7 @@
 
 import { pick } from '../../runtime/std/index.js'
 import { randomBetween, withProbability } from '../random-values.js'
-import { noKeyValueLoad } from '../store/feature-run.js'
+import { noKeyValueLoad } from '../store/feature-test-interface.js'
 import { defineStoreWorkload } from '../store/workload.js'
 
 export const auth = defineStoreWorkload({

@@ -13,7 +13,7 @@ import type {
 import { type ApiObject, objectKey } from '../../kubernetes/object/index.js'
 import { getOwn } from '../../runtime/std/index.js'
 import { mayOwnerExist } from './invariants/index.js'
-import { checkManagedObjects, type ManagedObjects, managedKinds } from './managed/index.js'
+import { checkManagedObjects, type ManagedObjects, managedKinds } from './managed-kinds/index.js'
 
 export interface ClusterState {
   readonly nodes: readonly Node[]

@@ -3,8 +3,8 @@
 import type { Resource } from '../../kubernetes/client/index.js'
 import { names } from '../../kubernetes/names/index.js'
 import type { ApiObject, Condition } from '../../kubernetes/object/index.js'
-import type { RunViolation } from '../run.js'
-import type { ClusterHistory } from './history.js'
+import type { RunViolation } from '../run-options-and-result.js'
+import type { ClusterHistory } from './store-change-history.js'
 
 const group = 'chaos.kabuki.dev'
 const quotaResource = 'count/secrets'

@@ -3,11 +3,11 @@
 import type { NemesisFaultKind } from '../../runtime/sim/index.js'
 import { pick, type Random, seededRandom } from '../../runtime/std/index.js'
 import { filterRequested, randomBetween } from '../random-values.js'
-import type { RunOptions } from '../run.js'
+import type { RunOptions } from '../run-options-and-result.js'
 import { strandFault } from '../store/run-config.js'
 import type { SimClusterConfig } from './cluster-actors.js'
-import { managedKinds } from './managed/index.js'
-import type { UserMix } from './user-mix.js'
+import { managedKinds } from './managed-kinds/index.js'
+import type { UserMix } from './user-operation-weights.js'
 
 /** The faults that a person would try by hand. Each selects its target by its role in the cluster. */
 export const componentFaultKinds = [

@@ -6,9 +6,8 @@ import type { ApiInvocation, ApiOperation, ApiOutcome, ApiState } from '../../ch
 import { type ApiResult, formatQuery, isStatus, type Resource, resourcePath, resources } from '../../kubernetes/client/index.js'
 import { type ApiList, type ApiObject, objectKey } from '../../kubernetes/object/index.js'
 import { integerBelow } from '../../runtime/std/index.js'
-import { managedKinds } from './managed/index.js'
+import { managedKinds } from './managed-kinds/index.js'
 import { customKindOfUser, customObjectOf, definitionOf, policyResources, quotaName, quotaOf, roleOf } from './policy-objects.js'
-import { counterCount, defaultUserMix, ownConfigMapCount, sharedConfigMapCount, type UserAction, type UserOptions } from './user-mix.js'
 import {
   counterOf,
   deploymentOf,
@@ -24,6 +23,14 @@ import {
   tiers,
   withWriteMark
 } from './user-objects.js'
+import {
+  counterCount,
+  defaultUserMix,
+  ownConfigMapCount,
+  sharedConfigMapCount,
+  type UserAction,
+  type UserOptions
+} from './user-operation-weights.js'
 
 export interface ApiCall {
   readonly operation: ApiOperation

@@ -6,10 +6,10 @@
 
 import { diskDefaults, isDiskDamage, type NemesisFaultKind, nemesisFaultKinds } from '../../runtime/sim/index.js'
 import { forkSeed, integerBelow, pick, type Random, seededRandom } from '../../runtime/std/index.js'
-import type { AuthLoad } from '../auth/script.js'
+import type { AuthLoad } from '../auth/operation-generator.js'
 import type { LeaseLoad } from '../lease/client.js'
 import { filterRequested, randomBetween } from '../random-values.js'
-import type { RunOptions } from '../run.js'
+import type { RunOptions } from '../run-options-and-result.js'
 
 /** The relative weights of a store client's operations. */
 export interface StoreMix {

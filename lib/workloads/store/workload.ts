@@ -1,11 +1,11 @@
 // Builds a store workload from its requests and the events that it should exercise. Everything else is shared.
 
 import { crc32c, type Random } from '../../runtime/std/index.js'
-import type { RunListener, RunOptions, StoreActors, WorkloadRun } from '../run.js'
+import type { RunListener, RunOptions, StoreActors, WorkloadRun } from '../run-options-and-result.js'
 import type { Workload } from '../workload.js'
 import { type StoreEventName, storeEvents } from './coverage-events.js'
-import { StoreRun } from './run.js'
 import { generateStoreRunConfig, type StoreLoad, storeDurationMs, storeFaults } from './run-config.js'
+import { StoreRun } from './run-store-simulation.js'
 
 export interface StoreWorkload extends Workload {
   readonly scope: 'store'

@@ -1,7 +1,7 @@
 // Tests how experiment files are parsed, and where errors are reported.
 
 import t from 'tap'
-import { evaluateCondition } from '../../../lib/chaos/experiment/condition.js'
+import { evaluateCondition } from '../../../lib/chaos/experiment/expected-condition.js'
 import { readExperiment, rejectCommands } from '../../../lib/chaos/experiment/index.js'
 
 const files = { 'two.yaml': 'apiVersion: v1\nkind: A\nmetadata: {name: a}\n---\nkind: B\n', 'bad.yaml': 'a: 1\nb: [\n' }

@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { formatJunitReport, readExperiment, reportLines } from '../../../lib/chaos/experiment/index.js'
-import { runInSimulator } from '../../../lib/simulation/node/experiment-host.js'
+import { runInSimulator } from '../../../lib/simulation/node/run-chaos-experiment.js'
 import { isLong } from '../../long.js'
 
 const folder = 'examples/chaos'

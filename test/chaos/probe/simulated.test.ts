@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { formatJunitReport, readExperiment } from '../../../lib/chaos/experiment/index.js'
-import { runInSimulator } from '../../../lib/simulation/node/experiment-host.js'
+import { runInSimulator } from '../../../lib/simulation/node/run-chaos-experiment.js'
 import { skipUnlessLong } from '../../long.js'
 import { faultSteps, halfSucceed, manifestsOf, mostSucceed, problemsOf, scenarios, webProbe } from './scenarios.js'
 

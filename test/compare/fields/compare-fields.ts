@@ -1,14 +1,14 @@
 // Runs field trials on both servers, and shrinks and reports those that show a new difference.
 
+import { onBoth, type Pair, type Request, type Server } from '../api-server-client.js'
 import type { Difference } from '../difference.js'
 import type { Report } from '../report.js'
 import { ScenarioContext } from '../scenario-context.js'
-import { onBoth, type Pair, type Request, type Server } from '../server.js'
-import { isInAtomic } from './field.js'
-import { titleOf } from './plan.js'
-import { shrink } from './shrink.js'
-import { fixtures, type Subject } from './subjects.js'
-import { runTrial, type Trial, type TrialResult } from './trial.js'
+import { fixtures, type Subject } from './compared-kinds.js'
+import { runTrial, type Trial, type TrialResult } from './field-change-trial.js'
+import { titleOf } from './generate-trials.js'
+import { isInAtomic } from './schema-fields.js'
+import { shrink } from './shrink-failing-trial.js'
 
 const concurrency = 12
 /** Objects of these kinds compete for a port, or for being the default. */

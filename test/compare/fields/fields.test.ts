@@ -2,9 +2,9 @@
 
 import t from 'tap'
 import { areEquivalent } from '../difference.js'
-import { valueAt } from './field.js'
-import { fieldTrials, titleOf } from './plan.js'
-import { shrink } from './shrink.js'
+import { fieldTrials, titleOf } from './generate-trials.js'
+import { valueAt } from './schema-fields.js'
+import { shrink } from './shrink-failing-trial.js'
 
 const trials = [1, 2, 3].flatMap(seed => fieldTrials({ seed, kind: undefined, field: undefined, isExhaustive: false }))
 

@@ -1,8 +1,8 @@
 // Builds the request that changes one field, for each update and patch method.
 
 import { isMap, type Schema } from '../../../lib/kubernetes/object/index.js'
-import type { Request } from '../server.js'
-import { childOf, type Path, valueAt, withValue } from './field.js'
+import type { Request } from '../api-server-client.js'
+import { childOf, type Path, valueAt, withValue } from './schema-fields.js'
 
 /** `apply` sends the whole sample, and `apply-field` sends only the field and the keys that lead to it. */
 export const methods = ['update', 'json-patch', 'merge-patch', 'strategic-merge-patch', 'apply', 'apply-field'] as const

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { parse } from 'yaml'
 import { isMap, type Schema } from '../../../lib/kubernetes/object/index.js'
-import { childOf, keyOf, modelOf, type Path, resolveRef, valueAt } from './field.js'
+import { childOf, keyOf, modelOf, type Path, resolveRef, valueAt } from './schema-fields.js'
 
 const examples: Record<string, object[]> = parse(readFileSync('test/compare/fields/examples.yaml', 'utf8'))
 

@@ -2,7 +2,7 @@
 
 import type { ClusterScenarioContext } from '../cluster-scenario-context.js'
 import type { Scenario } from '../scenario-context.js'
-import { isGone, jobSpec, template } from './samples.js'
+import { isGone, jobSpec, template } from './sample-objects.js'
 
 const job = (image: string, spec: object = {}) => ({ metadata: { name: 'work' }, spec: jobSpec(image, spec) })
 const hasCondition =

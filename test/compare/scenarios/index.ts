@@ -2,10 +2,10 @@
 // need a whole control plane.
 
 import { batchScenarios } from './batch.js'
-import { customResourceScenarios } from './custom.js'
+import { customResourceScenarios } from './custom-resources.js'
 import { discoveryScenarios } from './discovery.js'
 import { kindScenarios } from './kinds.js'
-import { namespaceScenarios } from './namespaces.js'
+import { namespaceScenarios } from './non-workload-controllers.js'
 import { updateScenario } from './updates.js'
 import { verbScenarios } from './verbs.js'
 import { workloadScenarios } from './workloads.js'

@@ -1,7 +1,7 @@
 // Scenarios for the warnings, validation errors and server-set fields of individual kinds.
 
 import type { Scenario } from '../scenario-context.js'
-import { claimSpec, container, jobSpec, pod, service, workload } from './samples.js'
+import { claimSpec, container, jobSpec, pod, service, workload } from './sample-objects.js'
 
 const named = (name: string, more: object = {}, metadata: object = {}) => ({ metadata: { name, ...metadata }, ...more })
 const volumeSpec = { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, hostPath: { path: '/data' } }

@@ -1,8 +1,8 @@
 // Runs the update test cases of `npm test` against both servers.
 
 import { runUpdateCase, updateCases } from '../../kubernetes/apiserver/verbs/update-cases.js'
+import type { Request } from '../api-server-client.js'
 import type { Scenario } from '../scenario-context.js'
-import type { Request } from '../server.js'
 
 export const updateScenario: Scenario = {
   name: 'updates',

@@ -1,7 +1,7 @@
 // Scenarios for the responses, errors and watch events of each API verb.
 
 import type { Scenario } from '../scenario-context.js'
-import { container, eviction, pod, workload } from './samples.js'
+import { container, eviction, pod, workload } from './sample-objects.js'
 
 const named = (name: string, more: object = {}, metadata: object = {}) => ({ metadata: { name, ...metadata }, ...more })
 const withFinalizer = { finalizers: ['example.com/hold'] }

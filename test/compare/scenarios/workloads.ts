@@ -2,7 +2,7 @@
 
 import type { ClusterScenarioContext } from '../cluster-scenario-context.js'
 import type { Scenario } from '../scenario-context.js'
-import { claimSpec, image, pod, template, workload } from './samples.js'
+import { claimSpec, image, pod, template, workload } from './sample-objects.js'
 
 const oneByOne = { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } }
 const anyNodeTemplate = template('v1', { nodeSelector: {} })

@@ -7,7 +7,7 @@ import * as path from 'node:path'
 import type { Test } from 'tap'
 import type { ContainerStatus, Event, Pod } from '../../../lib/kubernetes/kinds/index.js'
 import type { RuntimeCapabilities } from '../../../lib/kubernetes/kubelet/index.js'
-import { TestCluster, until } from '../../e2e/cluster.js'
+import { TestCluster, until } from '../../e2e/cli-cluster-harness.js'
 import { isLong } from '../../long.js'
 
 export interface RuntimeUnderTest {

@@ -1,7 +1,7 @@
 // Tests mount propagation and bind mounts between a node and its containers.
 
 import t from 'tap'
-import { FileTree } from '../../../lib/containers/filesystem/file-tree.js'
+import { FileTree } from '../../../lib/containers/filesystem/in-memory-filesystem.js'
 import { ensurePath, mountAtPath, newDirectory, rootViewOf } from '../../../lib/containers/filesystem/mount-points.js'
 import { Mount, type Propagation } from '../../../lib/containers/filesystem/mounts.js'
 

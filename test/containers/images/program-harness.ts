@@ -1,7 +1,7 @@
 // Runs a stand-in program without a container, and records its output, ports and exit codes.
 
 import { argvOf, imageOf, type ProgramContext, type ProgramResponse } from '../../../lib/containers/images/index.js'
-import { isFlow } from '../../../lib/containers/images/program.js'
+import { isFlow } from '../../../lib/containers/images/stand-in-program-interface.js'
 import type { ShellFiles } from '../../../lib/containers/shell/index.js'
 import { imageEntryAt } from '../../../lib/containers/stand-in/image-files.js'
 import type { HttpRequest } from '../../../lib/io/http/index.js'

@@ -5,7 +5,7 @@ import { lookup as promisedLookup } from 'node:dns/promises'
 import { syncBuiltinESMExports } from 'node:module'
 import { promisify } from 'node:util'
 import t from 'tap'
-import { routeLookups } from '../../../lib/containers/module/node/dns-lookup.js'
+import { routeLookups } from '../../../lib/containers/js-module/node/dns-lookup.js'
 
 const hostResult = { address: '192.0.2.1', family: 4 }
 const [ipv4, ipv6] = [

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import * as http from 'node:http'
 import * as net from 'node:net'
 import t from 'tap'
-import { ModuleListeners } from '../../../lib/containers/module/node/listeners.js'
+import { ModuleListeners } from '../../../lib/containers/js-module/node/listeners.js'
 import { AddressTable, addressTableBytes } from '../../../lib/io/network/address-table.js'
 
 t.test("a module's server on a pod's IPv6 address binds the mapped address, and all servers close with the container", async t => {

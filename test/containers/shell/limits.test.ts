@@ -1,7 +1,7 @@
 // Tests that the simulated shell reports unsupported features, and that one script cannot bring down another.
 
 import t from 'tap'
-import { FileTree, rootOwner } from '../../../lib/containers/filesystem/file-tree.js'
+import { FileTree, rootOwner } from '../../../lib/containers/filesystem/in-memory-filesystem.js'
 import { programs } from '../../../lib/containers/shell/node/program-table.js'
 import { skipUnlessLong } from '../../long.js'
 import { ShellTest, testTimeoutMs } from './harness.js'

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { browserCommand } from '../../../bin/browser.js'
+import { browserCommand } from '../../../bin/open-browser.js'
 import { exampleFile } from './examples.js'
 
 const command = fileURLToPath(new URL('../../../bundle/kabuki.js', import.meta.url))

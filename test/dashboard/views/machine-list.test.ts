@@ -2,6 +2,7 @@
 
 import t from 'tap'
 import { ClusterHistory } from '../../../lib/dashboard/cluster-history/index.js'
+import { describeNetworkChange } from '../../../lib/dashboard/views/event-feed/network-sentences.js'
 import {
   currentSentenceIndex,
   describeActor,
@@ -18,7 +19,6 @@ import {
   summarizeActor,
   windowContaining
 } from '../../../lib/dashboard/views/index.js'
-import { describeNetworkChange } from '../../../lib/dashboard/views/story/network-sentences.js'
 import { formatCount } from '../../../lib/runtime/std/index.js'
 
 const actor = (atUs, address, facts = {}, overrides = {}) => {

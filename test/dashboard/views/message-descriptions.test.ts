@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { causalChainOf, describeMessage, summarizeChain } from '../../../lib/dashboard/views/index.js'
-import { keyOfCall, parseApiCall } from '../../../lib/dashboard/views/messages/api-call.js'
+import { keyOfCall, parseApiCall } from '../../../lib/dashboard/views/messages/parse-api-request.js'
 import { historyFrom, message, raft } from './message-builders.js'
 
 t.test('an API request is parsed into its verb and object key', async t => {

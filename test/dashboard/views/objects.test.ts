@@ -10,7 +10,7 @@ import {
   type ObjectRow
 } from '../../../lib/dashboard/views/index.js'
 import type { TracedObject } from '../../../lib/runtime/trace/index.js'
-import { object, second, stored } from './records.js'
+import { object, second, stored } from './trace-record-builders.js'
 
 const ready = [{ type: 'Ready', status: 'True' }]
 const waitingFor = (reason: string, message = ''): object => ({

@@ -6,7 +6,7 @@ import type { Pod } from '../../../lib/kubernetes/kinds/index.js'
 import { defaultPlugins, explain, Scheduler } from '../../../lib/kubernetes/scheduler/index.js'
 import type { ObjectRecord, TracedObject } from '../../../lib/runtime/trace/index.js'
 import { clusterOf, info, node, pod, schedule } from '../../kubernetes/scheduler/fixtures.js'
-import { historyFrom, keyOf, stored } from './records.js'
+import { historyFrom, keyOf, stored } from './trace-record-builders.js'
 
 const traced = (item: object): TracedObject => item as TracedObject
 const bound = (item: Pod, nodeName: string): Pod => ({ ...item, spec: { ...item.spec, nodeName } })

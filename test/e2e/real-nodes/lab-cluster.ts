@@ -12,7 +12,7 @@ import {
   nodeImage,
   nodeRepository
 } from '../../../build/lab/index.js'
-import { command, until } from '../cluster.js'
+import { command, until } from '../cli-cluster-harness.js'
 
 export const port = 6443
 /** The grace period is three times the interval at which a kubelet renews its Lease. */

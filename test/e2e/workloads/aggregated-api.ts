@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import type { TLSSocket } from 'node:tls'
 import { KubeConfig } from '@kubernetes/client-node'
 import { ensurePki } from '../../../lib/cluster/pki/pki.js'
-import { until } from '../cluster.js'
+import { until } from '../cli-cluster-harness.js'
 import type { WorkloadScenario } from './scenario.js'
 
 const group = 'play.example.com'

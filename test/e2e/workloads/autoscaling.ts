@@ -1,6 +1,6 @@
 // Tests that a HorizontalPodAutoscaler scales a Deployment up and down with the resource usage of its pods.
 
-import { until } from '../cluster.js'
+import { until } from '../cli-cluster-harness.js'
 import type { WorkloadScenario } from './scenario.js'
 
 const memoryUsageAnnotation = 'kabuki.dev/memory-usage'

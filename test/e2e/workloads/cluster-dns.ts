@@ -1,5 +1,5 @@
 import { Resolver } from 'node:dns/promises'
-import { until } from '../cluster.js'
+import { until } from '../cli-cluster-harness.js'
 import type { WorkloadScenario } from './scenario.js'
 
 const externalIp = '203.0.113.80' // RFC 5737 reserves this address for documentation, so no machine has it.

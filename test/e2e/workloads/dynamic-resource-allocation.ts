@@ -1,4 +1,4 @@
-import { until } from '../cluster.js'
+import { until } from '../cli-cluster-harness.js'
 import type { WorkloadScenario } from './scenario.js'
 
 const driver = 'devices.example.com'

@@ -1,7 +1,7 @@
 // Tests that the kubelet reports the data that a container writes outside its volumes, and counts it against the
 // ephemeral storage limit.
 
-import { until } from '../cluster.js'
+import { until } from '../cli-cluster-harness.js'
 import type { WorkloadScenario } from './scenario.js'
 
 const container = (name: string) => ({

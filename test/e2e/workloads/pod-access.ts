@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { Exec, KubeConfig, type V1Status } from '@kubernetes/client-node'
 import type { Test } from 'tap'
-import { kubectlPath } from '../../../build/kubectl-layer.js'
-import { kubectlEnv, until } from '../cluster.js'
+import { kubectlPath } from '../../../build/kubectl-helm-binaries.js'
+import { kubectlEnv, until } from '../cli-cluster-harness.js'
 import type { ScenarioContext, WorkloadScenario } from './scenario.js'
 
 const pod = (name: string, image: string, command?: readonly string[]) => ({

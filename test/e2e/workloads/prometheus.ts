@@ -5,7 +5,7 @@ import { spawn, spawnSync } from 'node:child_process'
 import { rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
-import { until } from '../cluster.js'
+import { until } from '../cli-cluster-harness.js'
 import type { WorkloadScenario } from './scenario.js'
 
 const program = process.env.KABUKI_PROMETHEUS ?? 'prometheus'

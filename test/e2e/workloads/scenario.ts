@@ -2,7 +2,7 @@
 // with the other scenarios.
 
 import type { Test } from 'tap'
-import type { TestCluster } from '../cluster.js'
+import type { TestCluster } from '../cli-cluster-harness.js'
 
 export interface ScenarioContext {
   readonly cluster: TestCluster

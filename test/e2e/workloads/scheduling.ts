@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { until } from '../cluster.js'
+import { until } from '../cli-cluster-harness.js'
 import type { WorkloadScenario } from './scenario.js'
 
 /** Defines additional scheduler profiles, which a pod selects with `schedulerName`. */

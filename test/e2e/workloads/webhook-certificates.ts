@@ -1,7 +1,7 @@
 // Tests cert-manager in the way that a kubebuilder operator uses it. A webhook mounts the Secret of a Certificate, and
 // the injected CA makes the API server trust the webhook.
 
-import { until } from '../cluster.js'
+import { until } from '../cli-cluster-harness.js'
 import type { WorkloadScenario } from './scenario.js'
 
 const group = 'cert-manager.io'

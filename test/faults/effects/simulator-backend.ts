@@ -2,7 +2,7 @@
 
 import type { Experiment, PendingResult } from '../../../lib/chaos/experiment/index.js'
 import type { Fault } from '../../../lib/faults/index.js'
-import { SimulatedHost } from '../../../lib/simulation/experiment/host.js'
+import { SimulatedHost } from '../../../lib/simulation/experiment/simulated-cluster-adapter.js'
 import { clusterActors } from '../../../lib/simulation/node/cluster-seed.js'
 import { apiKeys, type Backend } from './testbed.js'
 

@@ -13,7 +13,7 @@ import { shellObserver } from './shell-observer.js'
 import { apiKeys, type Backend, core, ingresses, ingressPaths, ports } from './testbed.js'
 
 const { startCluster } = (await import(new URL('../../../bundle/index.js', import.meta.url).href)) as typeof import('../../../lib/index.js')
-const observer = fileURLToPath(new URL('observer.js', import.meta.url))
+const observer = fileURLToPath(new URL('in-pod-observer.js', import.meta.url))
 const timeoutMs = 1_500
 
 const observerKeys = {

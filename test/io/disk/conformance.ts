@@ -5,7 +5,7 @@ import { type DiskProtocol, invalid, ioError, noSpace } from '../../../lib/io/di
 import type { DiskCondition, Outcome } from '../../../lib/runtime/actor/index.js'
 import { fileChunkBytesMax } from '../../../lib/runtime/actor/index.js'
 
-/** Drives the test actor of `disk-owner.ts`, which has its own, initially empty disk. */
+/** Drives the test actor of `request-forwarding-actor.ts`, which has its own, initially empty disk. */
 export interface DiskHarness {
   call<K extends keyof DiskProtocol>(type: K, body?: Parameters<DiskProtocol[K]>[0]): Promise<Outcome<ReturnType<DiskProtocol[K]>>>
   /** Resolves once the bytes are durable, and rejects if the save killed the actor. `segment` is passed to `ctx.save`. */

@@ -4,7 +4,7 @@ import type { DiskCondition, Outcome, Ref } from '../../../lib/runtime/actor/ind
 import { setDiskConditions } from '../../../lib/runtime/threads/index.js'
 import { bundle } from '../../runtime/threads/bundle.js'
 import { type DiskHarness, diskConformance } from './conformance.js'
-import type { DiskOwnerProtocol } from './disk-owner.js'
+import type { DiskOwnerProtocol } from './request-forwarding-actor.js'
 import { SmallDisk } from './small-disk.js'
 
 const address = 'm/keeper' as Ref<DiskOwnerProtocol>

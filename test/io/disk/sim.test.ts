@@ -6,7 +6,7 @@ import { diskDefaults, MachineDisk } from '../../../lib/runtime/sim/disk.js'
 import { injectChange, World } from '../../../lib/runtime/sim/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
 import { type DiskHarness, diskConformance } from './conformance.js'
-import { type DiskOwnerProtocol, diskOwner } from './disk-owner.js'
+import { type DiskOwnerProtocol, diskOwner } from './request-forwarding-actor.js'
 
 const address = 'm/keeper' as Ref<DiskOwnerProtocol>
 

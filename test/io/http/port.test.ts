@@ -13,12 +13,12 @@ import t from 'tap'
 import { writeKubeconfig } from '../../../lib/cluster/pki/kubeconfig.js'
 import { ensurePki, type Pki } from '../../../lib/cluster/pki/pki.js'
 import { bufferedBytesMax, type HttpOwner, type HttpRequest, httpPort } from '../../../lib/io/http/index.js'
-import { BodyQueue } from '../../../lib/io/http/node/body-queue.js'
 import { onceDrained } from '../../../lib/io/http/node/exchange.js'
 import { IdleGc } from '../../../lib/io/http/node/idle-gc.js'
+import { BodyQueue } from '../../../lib/io/http/node/large-body-limiter.js'
 import { createHttpPort } from '../../../lib/io/http/node/port.js'
 import { type Actor, ask, type Context, type Flow, type Ref } from '../../../lib/runtime/actor/index.js'
-import { TestHost } from '../../kubernetes/apiserver/fixture-host.js'
+import { TestHost } from '../../kubernetes/apiserver/fixture-actor-host.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'kabuki-http-'))
 const nowMs = Date.now()

@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type ApiserverArgs, apiserver } from '../../../actors/apiserver.js'
-import { kubectlPath } from '../../../build/kubectl-layer.js'
+import { kubectlPath } from '../../../build/kubectl-helm-binaries.js'
 import { writeKubeconfig } from '../../../lib/cluster/pki/kubeconfig.js'
 import { ensurePki, type Pki } from '../../../lib/cluster/pki/pki.js'
 import { createCryptoPort } from '../../../lib/io/crypto/node/port.js'
@@ -26,7 +26,7 @@ import {
   sleep
 } from '../../../lib/runtime/actor/index.js'
 import type { StoreRef } from '../../../lib/store/storage/index.js'
-import { TestHost } from './fixture-host.js'
+import { TestHost } from './fixture-actor-host.js'
 import { MemoryStore, memberActor } from './fixture-store.js'
 
 /** The reason to skip tests that need the real kubectl, or false if it is available. */

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { compileRule } from '../../../lib/kubernetes/cel/index.js'
-import { gatesOf } from '../../../lib/kubernetes/gates/index.js'
+import { gatesOf } from '../../../lib/kubernetes/feature-gates/index.js'
 
 const gates = gatesOf({ kubernetesVersion: '1.35' })
 const schema = { type: 'array', maxItems: 10, items: { type: 'integer' } }

@@ -12,7 +12,7 @@ import type { ConfigMap, Event } from '../../../lib/kubernetes/kinds/index.js'
 import type { Ref } from '../../../lib/runtime/actor/index.js'
 import { World } from '../../../lib/runtime/sim/index.js'
 import { integerBelow } from '../../../lib/runtime/std/index.js'
-import { kindOfResource } from '../kinds/kind-of.js'
+import { kindOfResource } from '../kinds/kind-lookup.js'
 import { FakeStore, type FakeStoreEvent, fakeApiserver } from './fake-api.js'
 
 const servers = ['control-0/apiserver', 'control-1/apiserver'] as unknown as ApiRef[]

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { resources } from '../../../lib/kubernetes/client/index.js'
 import type { CloudInstance } from '../../../lib/kubernetes/controllers/cloud/cloud-node.js'
-import { planNetworkPolicies } from '../../../lib/kubernetes/controllers/network-policy/network-policy-plan.js'
+import { planNetworkPolicies } from '../../../lib/kubernetes/controllers/network-policy/compile-firewall-rules.js'
 import type { ClusterRole, Deployment, Event, Node, Pod, PolicyRule, Service } from '../../../lib/kubernetes/kinds/index.js'
 import { providedNodeIpAnnotation, uninitializedTaint } from '../../../lib/kubernetes/names/index.js'
 import type { Actor, Ref } from '../../../lib/runtime/actor/index.js'

@@ -2,7 +2,7 @@ import t from 'tap'
 import { isBlockedByFirewall } from '../../../lib/io/sockets/index.js'
 import { buildRoutes } from '../../../lib/kubernetes/controllers/ingress/routes.js'
 import { findFreeAddress } from '../../../lib/kubernetes/controllers/load-balancer/load-balancer.js'
-import { planNetworkPolicies } from '../../../lib/kubernetes/controllers/network-policy/network-policy-plan.js'
+import { planNetworkPolicies } from '../../../lib/kubernetes/controllers/network-policy/compile-firewall-rules.js'
 import { rewriteUrl, routeOf } from '../../../lib/kubernetes/network/index.js'
 
 const pod = (namespace: string, name: string, podIP: string, port = 80) => ({

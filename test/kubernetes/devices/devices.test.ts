@@ -1,10 +1,10 @@
 import t from 'tap'
 import { compileDeviceSelector } from '../../../lib/kubernetes/cel/index.js'
 import { planForClaim, planForPod } from '../../../lib/kubernetes/controllers/dra/claim-plan.js'
-import { parseDeviceCounts } from '../../../lib/kubernetes/controllers/dra/node-devices.js'
+import { parseDeviceCounts } from '../../../lib/kubernetes/controllers/dra/simulated-device-publisher.js'
 import { allocate, DevicePools } from '../../../lib/kubernetes/devices/index.js'
 import type { DeviceClass, ExactRequest, Pod, ResourceClaim, ResourceSlice } from '../../../lib/kubernetes/kinds/index.js'
-import { claimDeviceVariables } from '../../../lib/kubernetes/kubelet/inputs/devices.js'
+import { claimDeviceVariables } from '../../../lib/kubernetes/kubelet/inputs/device-env-variables.js'
 import { pod } from '../scheduler/fixtures.js'
 
 const driver = 'gpu.example.com'

@@ -3,7 +3,7 @@
 import t from 'tap'
 import { clusterPorts } from '../../../lib/io/simulated/index.js'
 import { ApiClient, type ApiRef, type ApiResult, resources } from '../../../lib/kubernetes/client/index.js'
-import type { KubernetesVersion } from '../../../lib/kubernetes/gates/index.js'
+import type { KubernetesVersion } from '../../../lib/kubernetes/feature-gates/index.js'
 import type { Flow } from '../../../lib/runtime/actor/index.js'
 import { World } from '../../../lib/runtime/sim/index.js'
 import { clusterActors } from '../../../lib/simulation/node/cluster-seed.js'

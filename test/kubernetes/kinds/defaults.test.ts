@@ -27,7 +27,7 @@ import {
 import { type ApiObject, cloneJson, field, parseTime } from '../../../lib/kubernetes/object/index.js'
 import { computeQosClass } from '../../../lib/kubernetes/usage/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
-import { kindOf, kindOfResource } from './kind-of.js'
+import { kindOf, kindOfResource } from './kind-lookup.js'
 
 /** Builds an object of the given kind as a user would submit it. */
 function userObject<T extends ApiObject>(kind: Kind<T>, body: object, meta: object = {}): T {

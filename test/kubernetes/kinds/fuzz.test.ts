@@ -17,7 +17,7 @@ import {
 } from '../../../lib/kubernetes/kinds/index.js'
 import { type ApiObject, cloneJson, createValidators, errors, StatusError } from '../../../lib/kubernetes/object/index.js'
 import { integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
-import { kindOf } from './kind-of.js'
+import { kindOf } from './kind-lookup.js'
 import { bases, Mutator, models } from './random-objects.js'
 
 const firstSeed = Number(process.env.KABUKI_KINDS_SEED ?? 1)

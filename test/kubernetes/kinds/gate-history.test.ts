@@ -10,7 +10,7 @@ import {
   resolveGates,
   switchableGateNames,
   upgradeError
-} from '../../../lib/kubernetes/gates/index.js'
+} from '../../../lib/kubernetes/feature-gates/index.js'
 
 t.test('a Kubernetes version is parsed from its common spellings', async t => {
   for (const text of ['1.36', 1.36, 'v1.36', 'V1.36.2', ' 1.36.x\r']) t.equal(parseVersion(text), '1.36')

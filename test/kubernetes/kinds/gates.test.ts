@@ -2,7 +2,6 @@
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { gates } from '../../../lib/kubernetes/gates/gates.js'
 import {
   defaultGates,
   type GateName,
@@ -12,10 +11,11 @@ import {
   parseBooleanSettings,
   resolveGates,
   switchableGateNames
-} from '../../../lib/kubernetes/gates/index.js'
+} from '../../../lib/kubernetes/feature-gates/index.js'
+import { gates } from '../../../lib/kubernetes/feature-gates/supported-gates.js'
 import { dropGatedFields, kindsForGates } from '../../../lib/kubernetes/kinds/index.js'
 import type { Schema } from '../../../lib/kubernetes/object/index.js'
-import { kindOf } from './kind-of.js'
+import { kindOf } from './kind-lookup.js'
 import { modelsOf } from './random-objects.js'
 
 const models: Record<string, Schema> = JSON.parse(readFileSync(new URL('../../../resources/schemas.json', import.meta.url), 'utf8'))

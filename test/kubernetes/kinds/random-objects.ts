@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse } from 'yaml'
 import { readResource } from '../../../lib/io/resources/node/port.js'
-import { type KubernetesVersion, versionedResourceName } from '../../../lib/kubernetes/gates/index.js'
+import { type KubernetesVersion, versionedResourceName } from '../../../lib/kubernetes/feature-gates/index.js'
 import type { ApiObject, Schema } from '../../../lib/kubernetes/object/index.js'
 import { integerBelow, type Random } from '../../../lib/runtime/std/index.js'
 

@@ -1,10 +1,10 @@
 // Tests DRA drivers, CSI drivers and device plugins as they register with the kubelet, prepare resources for pods, fail and restart.
 
 import t from 'tap'
-import type { FoldersProtocol } from '../../../lib/io/folders/index.js'
+import type { FoldersProtocol } from '../../../lib/io/driver-directories/index.js'
 import type { LocalGrpcProtocol } from '../../../lib/io/local-grpc/index.js'
 import type { TextFile, TextFilesProtocol } from '../../../lib/io/text-files/index.js'
-import type { GateConfig } from '../../../lib/kubernetes/gates/index.js'
+import type { GateConfig } from '../../../lib/kubernetes/feature-gates/index.js'
 import type { CSINode, PersistentVolume, PersistentVolumeClaim } from '../../../lib/kubernetes/kinds/index.js'
 import { cdiEnvironment } from '../../../lib/kubernetes/kubelet/plugins/cdi.js'
 import { csiCodec, csiMethods } from '../../../lib/kubernetes/kubelet/plugins/csi/messages.js'
@@ -12,7 +12,7 @@ import { DevicePool } from '../../../lib/kubernetes/kubelet/plugins/device-plugi
 import { type ClaimName, driverCodec, driverMethods, methodOf } from '../../../lib/kubernetes/kubelet/plugins/dra/messages.js'
 import { attachmentName } from '../../../lib/kubernetes/volumes/index.js'
 import { type Actor, type AnyActor, type Rejection, reject } from '../../../lib/runtime/actor/index.js'
-import { simulatedPorts } from './fake-ports.js'
+import { simulatedPorts } from './fake-network-and-shell.js'
 import { Cluster, kubeletAddress } from './single-node-cluster.js'
 
 const driver = 'fpga.example.com'

@@ -3,11 +3,11 @@
 import t from 'tap'
 import type { Container, Pod, Probe } from '../../../lib/kubernetes/kinds/index.js'
 import { newContainerView } from '../../../lib/kubernetes/kubelet/container-view.js'
-import { isReadyToTerminate } from '../../../lib/kubernetes/kubelet/pod-plan.js'
+import { isReadyToTerminate } from '../../../lib/kubernetes/kubelet/pod-sync-plan.js'
 import { healthOutcome } from '../../../lib/kubernetes/kubelet/probes/grpc.js'
 import { probeHeaders, resolveRedirect } from '../../../lib/kubernetes/kubelet/probes/http.js'
 import { simulatedOutcome } from '../../../lib/kubernetes/kubelet/probes/simulated.js'
-import { simulatedPorts } from './fake-ports.js'
+import { simulatedPorts } from './fake-network-and-shell.js'
 import { Cluster } from './single-node-cluster.js'
 
 const encoder = new TextEncoder()

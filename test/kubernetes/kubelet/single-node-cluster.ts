@@ -11,7 +11,7 @@ import type { ApiObject } from '../../../lib/kubernetes/object/index.js'
 import type { AnyActor, Ref } from '../../../lib/runtime/actor/index.js'
 import { type SimPortFactory, World } from '../../../lib/runtime/sim/index.js'
 import { fakeApi } from './fake-api.js'
-import { simulatedPorts } from './fake-ports.js'
+import { simulatedPorts } from './fake-network-and-shell.js'
 
 export const apiAddress = 'control-0/apiserver' as ApiRef
 export const kubeletAddress = 'worker-1/kubelet' as Ref<KubeletProtocol>

@@ -3,7 +3,7 @@
 import t from 'tap'
 import type { Container } from '../../../lib/kubernetes/kinds/index.js'
 import { type Flow, open } from '../../../lib/runtime/actor/index.js'
-import { simulatedPorts } from './fake-ports.js'
+import { simulatedPorts } from './fake-network-and-shell.js'
 import { Cluster, containersAddress, kubeletAddress } from './single-node-cluster.js'
 
 const specWith = (image: string, more: Partial<Container> = {}) => ({ containers: [{ name: 'app', image, ...more }] })

@@ -4,7 +4,7 @@ import t from 'tap'
 import { CpuMeter } from '../../../lib/containers/stand-in/cpu-meter.js'
 import type { Pod } from '../../../lib/kubernetes/kinds/index.js'
 import { type ObservedUsage, UsageMeter } from '../../../lib/kubernetes/kubelet/index.js'
-import { usageOf } from '../../../lib/kubernetes/kubelet/node/usage.js'
+import { usageOf } from '../../../lib/kubernetes/kubelet/node/container-resource-usage.js'
 import { subresourcesOf } from '../../../lib/kubernetes/kubelet/server/auth.js'
 import { listDirectory, logFiles } from '../../../lib/kubernetes/kubelet/server/node-logs.js'
 

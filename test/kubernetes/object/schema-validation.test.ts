@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { formatConversionError } from '../../../lib/kubernetes/object/conversion-error.js'
+import { findDuplicateFields, mayHaveDuplicates } from '../../../lib/kubernetes/object/duplicate-json-keys.js'
 import type { Schema } from '../../../lib/kubernetes/object/schema.js'
 import { canonicalBase64, isCanonicalBase64 } from '../../../lib/kubernetes/object/validate-base64.js'
-import { findDuplicateFields, mayHaveDuplicates } from '../../../lib/kubernetes/object/validate-duplicates.js'
 import {
   createValidators,
   decodeErrorText,

@@ -2,9 +2,9 @@
 
 import t from 'tap'
 import { createValidators, semanticEqual, templatesEqual, withSpellingOf, withZeros } from '../../../lib/kubernetes/object/index.js'
-import { fieldsOf, valueAt, withValue } from '../../compare/fields/field.js'
 import { sampleOf, valueByName } from '../../compare/fields/samples.js'
-import { kindOf } from '../kinds/kind-of.js'
+import { fieldsOf, valueAt, withValue } from '../../compare/fields/schema-fields.js'
+import { kindOf } from '../kinds/kind-lookup.js'
 import { models } from '../kinds/random-objects.js'
 
 const schemas = { get: (name: string) => models[name] }

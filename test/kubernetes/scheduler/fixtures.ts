@@ -2,8 +2,8 @@
 
 import type { Node, NodeSpec, Pod, PodSpec, PodStatus, ResourceList } from '../../../lib/kubernetes/kinds/index.js'
 import type { ObjectMeta } from '../../../lib/kubernetes/object/index.js'
+import { findNodes, scoreNodes, selectBestNode } from '../../../lib/kubernetes/scheduler/filter-and-score.js'
 import { Cluster, defaultPlugins, type PodInfo, podInfo } from '../../../lib/kubernetes/scheduler/index.js'
-import { findNodes, scoreNodes, selectBestNode } from '../../../lib/kubernetes/scheduler/schedule.js'
 
 export interface PodOptions {
   readonly metadata?: ObjectMeta

@@ -52,7 +52,7 @@ export const controllerMutations: readonly Mutation[] = [
   {
     name: 'a controller does not wait for its own writes to reach its cache',
     modelledOn: 'KubeRay [#715](https://github.com/ray-project/kuberay/issues/715), more pods than asked for, from a cache that was behind',
-    file: 'lib/kubernetes/client/write-tracker.ts',
+    file: 'lib/kubernetes/client/unobserved-write-tracker.ts',
     replace: [['first.sequence <= sequence', 'first.sequence < 0']],
     workload: 'rollouts',
     caught: { seeds: 5, of: 18 },

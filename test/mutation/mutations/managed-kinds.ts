@@ -29,7 +29,7 @@ export const managedKindMutations: readonly Mutation[] = [
     name: 'a Job counts a succeeded pod twice',
     modelledOn:
       'Kubernetes [KEP-2307](https://github.com/kubernetes/enhancements/tree/master/keps/sig-apps/2307-job-tracking-without-lingering-pods): a pod is noted by its uid, and counted once',
-    file: 'lib/kubernetes/controllers/job/job-tracking.ts',
+    file: 'lib/kubernetes/controllers/job/finished-pod-accounting.ts',
     replace: [['succeeded.push(uidOf(pod))', "succeeded.push(uidOf(pod), 'again')"]],
     workload: 'jobsAndDaemonSets',
     caught: { seeds: 2, of: 3 },
@@ -62,7 +62,7 @@ export const managedKindMutations: readonly Mutation[] = [
     name: 'the DaemonSet controller does not wait for created pods to reach its cache',
     modelledOn:
       'KubeRay [#715](https://github.com/ray-project/kuberay/issues/715), as a DaemonSet: two pods on a node, from a cache that was behind',
-    file: 'lib/kubernetes/controllers/controller.ts',
+    file: 'lib/kubernetes/controllers/controller-framework.ts',
     replace: [
       [
         '!this.#writes.isObserved(writeSequence)',

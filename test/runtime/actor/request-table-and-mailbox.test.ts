@@ -3,7 +3,7 @@ import { IncomingRequests, type RequestKey } from '../../../lib/runtime/actor/in
 import { type AnyActor, ask as askOf, type Envelope, type Flow, Rejection, sleep } from '../../../lib/runtime/actor/index.js'
 import { Mailbox } from '../../../lib/runtime/actor/mailbox.js'
 import { integerBelow, seededRandom } from '../../../lib/runtime/std/index.js'
-import { TestHost } from '../../kubernetes/apiserver/fixture-host.js'
+import { TestHost } from '../../kubernetes/apiserver/fixture-actor-host.js'
 
 const ask = (from: string, incarnation: number, id: number): Envelope => ({
   kind: 'ask',
@@ -92,7 +92,7 @@ t.test('a mailbox keeps its order and size as it grows and empties', async t => 
 // A thread with two actor bundles has two copies of each class. A plain `instanceof` would recognize only its own copy,
 // and mistake a rejection for a reply.
 t.test('a rejection is recognized even if another bundle’s copy of the class created it', async t => {
-  const copy = new URL('../../../lib/runtime/actor/contract.js?another', import.meta.url).href
+  const copy = new URL('../../../lib/runtime/actor/actor-definition.js?another', import.meta.url).href
   const { Rejection: Other }: { Rejection: typeof Rejection } = await import(copy)
   t.not(Other, Rejection)
   const rejecter = {

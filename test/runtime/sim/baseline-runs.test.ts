@@ -6,8 +6,8 @@
 import t from 'tap'
 import { load } from '../../../actors/catalog.js'
 import { clusterActors, runSeed as clusterSeed } from '../../../lib/simulation/node/cluster-seed.js'
+import { wireCopy } from '../../../lib/simulation/node/message-codec-copy.js'
 import { runSeed as storeSeed } from '../../../lib/simulation/node/store-seed.js'
-import { wireCopy } from '../../../lib/simulation/node/wire-copy.js'
 import { runSeedRequest, type WorkloadName, workloads } from '../../../lib/workloads/index.js'
 import { isLong } from '../../long.js'
 

@@ -2,7 +2,7 @@ import t from 'tap'
 import { storePorts } from '../../../lib/io/simulated/index.js'
 import type { Ref } from '../../../lib/runtime/actor/index.js'
 import { type Injection, InjectionLog, Nemesis, World } from '../../../lib/runtime/sim/index.js'
-import { type LedgerProtocol, ledger } from './ledger.js'
+import { type LedgerProtocol, ledger } from './durable-ledger-actor.js'
 
 const machines = ['m1', 'm2', 'm3']
 

@@ -3,7 +3,7 @@ import { storePorts } from '../../../lib/io/simulated/index.js'
 import { ask, type Flow, type Ref, sleep } from '../../../lib/runtime/actor/index.js'
 import { failureDetectionUs, healWorld, injectChange, Nemesis, SimVolume, World } from '../../../lib/runtime/sim/index.js'
 import { type PuppetRef, testActors } from '../actor/test-actors.js'
-import { type LedgerProtocol, ledger } from './ledger.js'
+import { type LedgerProtocol, ledger } from './durable-ledger-actor.js'
 
 const seeds = Array.from({ length: 20 }, (_, seed) => seed)
 const ledgers = ['m1/ledger', 'm2/ledger', 'm3/ledger'] as Ref<LedgerProtocol>[]

@@ -5,7 +5,7 @@ import { etcd } from '../../../actors/etcd.js'
 import { frameHeaderBytes } from '../../../lib/io/grpc/index.js'
 import type { AnyActor, PortFactory, Sink } from '../../../lib/runtime/actor/index.js'
 import { ProtobufCodec, type ProtobufDescriptor } from '../../../lib/runtime/protobuf/index.js'
-import { TestHost } from '../../kubernetes/apiserver/fixture-host.js'
+import { TestHost } from '../../kubernetes/apiserver/fixture-actor-host.js'
 
 const descriptorBytes = readFileSync(new URL('../../../resources/etcd.json', import.meta.url))
 const descriptor: ProtobufDescriptor = JSON.parse(descriptorBytes.toString())

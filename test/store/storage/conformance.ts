@@ -3,7 +3,7 @@
 
 import t from 'tap'
 import { packedCases } from './compression-cases.js'
-import { featureCases } from './feature-cases.js'
+import { featureCases } from './extra-etcd-feature-cases.js'
 import { createScope, type StorageHarness } from './harness.js'
 import { requestCases } from './request-cases.js'
 import { watchCases } from './watch-cases.js'

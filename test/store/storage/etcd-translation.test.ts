@@ -1,11 +1,11 @@
 // Tests the translation of keys, versions and failures between our storage protocol and etcd.
 
 import t from 'tap'
-import { isMemberFailure, isTlsFailure, toStorageRejection } from '../../../lib/store/etcd-storage/failures.js'
+import { isMemberFailure, isTlsFailure, toStorageRejection } from '../../../lib/store/etcd-storage/error-translation.js'
 import { EtcdTranslator, KeyPrefix } from '../../../lib/store/etcd-storage/index.js'
-import { ObservedHistory } from '../../../lib/store/etcd-storage/observed-history.js'
-import { type Call, verifyMember } from '../../../lib/store/etcd-storage/verification.js'
-import { checkEtcdVersion, hasReliableProgress } from '../../../lib/store/etcd-storage/version.js'
+import { type Call, verifyMember } from '../../../lib/store/etcd-storage/member-verification.js'
+import { ObservedHistory } from '../../../lib/store/etcd-storage/restore-detection.js'
+import { checkEtcdVersion, hasReliableProgress } from '../../../lib/store/etcd-storage/supported-versions.js'
 
 t.test('keys are mapped under the etcd prefix, with or without slashes around it', async t => {
   const table: readonly (readonly [prefix: string, key: string, inEtcd: string | undefined])[] = [

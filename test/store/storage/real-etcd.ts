@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { canListen } from '../../../lib/cluster/free-port.js'
-import { findProgram } from './etcd-programs.js'
+import { findProgram } from './find-etcd-binaries.js'
 
 const startTimeoutMs = 60_000
 const statusTimeoutMs = 1_000

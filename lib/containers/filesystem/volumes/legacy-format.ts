@@ -4,9 +4,9 @@
 // It has no checksum, so truncation and structural damage are detected but a changed content byte is not.
 
 import { unpack } from 'msgpackr'
-import { type FileAccess, FileTree, type Inode, rootOwner, type SpecialFileType } from '../file-tree.js'
 import { isValidEntryName } from '../host-inodes.js'
-import { DamagedFileError } from './index-file.js'
+import { type FileAccess, FileTree, type Inode, rootOwner, type SpecialFileType } from '../in-memory-filesystem.js'
+import { DamagedFileError } from './file-ownership-index.js'
 
 /**
  * One directory entry. A directory precedes its children. `content` is a file's data or a symlink's target. For a hard

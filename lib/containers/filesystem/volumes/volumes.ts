@@ -10,12 +10,12 @@ import { getOwn } from '../../../runtime/std/index.js'
 import { PersistentDirectory, podFolderOf, type VolumeFolders } from '../../directories/index.js'
 import type { ShellVolume, VolumePathRequest } from '../../shell/index.js'
 import { confineLinks, confinementMarkerPath } from '../confined-links.js'
-import { openExternalTree, openSharedTree } from '../external-tree.js'
-import { type DirectoryNode, FileTree, type Inode, rootOwner, type SpecialFileType, walkTree } from '../file-tree.js'
+import { openExternalTree, openSharedTree } from '../driver-managed-directory.js'
+import { type DirectoryNode, FileTree, type Inode, rootOwner, type SpecialFileType, walkTree } from '../in-memory-filesystem.js'
 import { addEntryAtPath, ensurePath, mountAtPath, newDirectory, rootViewOf } from '../mount-points.js'
 import { filesystemOnDevice, Mount, makeFilesystem } from '../mounts.js'
 import { bootNode, mountOnNode, unmountFromNode } from '../node-root.js'
-import { copyTree, VolumeDisk } from './disk.js'
+import { copyTree, VolumeDisk } from './persistent-volume-storage.js'
 
 export const volumeBytesMax = 128 << 20
 const nodeBytesMax = 100 * 2 ** 30 // The `ephemeral-storage` capacity that a node reports.

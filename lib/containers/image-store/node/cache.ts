@@ -6,7 +6,7 @@
 //   (root-MAPPING/).
 // - `blobs/DIGEST` is a hard link to a pulled layer, so that other images do not download it again.
 // - `holds/OWNER.ID` marks an image as in use.
-// - `pins/` is described in `pins.ts`.
+// - `pins/` is described in `eviction-pins.ts`.
 // - `work/OWNER/` has unfinished work.
 // - `turns/KEY/` is a lock (see `locks.ts`).
 //
@@ -19,9 +19,9 @@ import * as path from 'node:path'
 import type { ImageConfig } from '../../registry/index.js'
 import { digestOf } from '../../registry/node/index.js'
 import { type ImageLimits, imagesToEvict, type StoredImage } from '../index.js'
-import { ageMs, isAbandoned, listFolder, newOwnedName } from './file-owner.js'
+import { ImagePins } from './eviction-pins.js'
 import { bestEffort, checkLockOwner, withLock } from './locks.js'
-import { ImagePins } from './pins.js'
+import { ageMs, isAbandoned, listFolder, newOwnedName } from './owning-thread-prefix.js'
 import { type Layer, type ProgressOptions, unpackLayers } from './unpacking.js'
 
 export type ImageNameEntry = Pick<StoredImage, 'name' | 'id' | 'imageRef'>

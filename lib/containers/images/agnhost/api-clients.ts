@@ -3,7 +3,7 @@
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { decodeBase64Url, encodeBase64, sha256 } from '../../../runtime/std/index.js'
 import { GoFlags } from '../go-flags.js'
-import type { ProgramContext, ProgramHandlers } from '../program.js'
+import type { ProgramContext, ProgramHandlers } from '../stand-in-program-interface.js'
 import { exitOnTermination } from '../web/http-server.js'
 
 const tokenFile = '/var/run/secrets/kubernetes.io/serviceaccount/token'

@@ -1,7 +1,7 @@
 // Loads the serving certificate of an agnhost server from files. The image's built-in certificate is generated on demand.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import type { Certificate, ProgramContext } from '../program.js'
+import type { Certificate, ProgramContext } from '../stand-in-program-interface.js'
 
 const builtInFilePattern = /^\/?localhost\.(crt|key)$/
 

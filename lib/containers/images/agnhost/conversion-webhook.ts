@@ -2,8 +2,8 @@
 // v2 has `host` and `port`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import type { ProgramContext, ProgramHandlers } from '../program.js'
-import { serveReviews } from './review-server.js'
+import type { ProgramContext, ProgramHandlers } from '../stand-in-program-interface.js'
+import { serveReviews } from './webhook-https-server.js'
 
 type Json = Readonly<Record<string, unknown>>
 

@@ -1,7 +1,7 @@
 // Implements agnhost's `grpc-health-checking`. It serves grpc.health.v1, and HTTP requests switch its status.
 
 import { GoFlags } from '../go-flags.js'
-import type { ProgramContext, ProgramHandlers } from '../program.js'
+import type { ProgramContext, ProgramHandlers } from '../stand-in-program-interface.js'
 import { exitOnTermination, textResponse } from '../web/http-server.js'
 
 export function grpcHealthChecking(process: ProgramContext, args: readonly string[]): ProgramHandlers {

@@ -4,7 +4,7 @@
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import { GoFlags } from '../go-flags.js'
-import type { ProgramContext, ProgramHandlers, ProgramResponse } from '../program.js'
+import type { ProgramContext, ProgramHandlers, ProgramResponse } from '../stand-in-program-interface.js'
 import { parseQuery, serveHttp, textResponse } from '../web/http-server.js'
 
 const registerTimeoutMs = 15_000

@@ -6,7 +6,7 @@ import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { decodeUtf8 } from '../../../runtime/std/index.js'
 import type { ShellFileEntry } from '../../shell/index.js'
 import { GoFlags } from '../go-flags.js'
-import type { ProgramContext, ProgramHandlers } from '../program.js'
+import type { ProgramContext, ProgramHandlers } from '../stand-in-program-interface.js'
 
 const fileFlags = 'fs_type file_mode file_perm file_owner new_file_0644 new_file_0666 new_file_0660 new_file_0777 file_content'
 const initialContent = 'mount-tester new file\n'

@@ -2,9 +2,9 @@
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { GoFlags } from '../go-flags.js'
-import type { ProgramContext, ProgramHandlers } from '../program.js'
+import type { ProgramContext, ProgramHandlers } from '../stand-in-program-interface.js'
 import { exitOnTermination, textResponse } from '../web/http-server.js'
-import { readTextFile } from './review-server.js'
+import { readTextFile } from './webhook-https-server.js'
 
 const pollIntervalMs = 10_000
 

@@ -3,7 +3,7 @@
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { getOwn, joinHostPort, setOwn, splitHostPort } from '../../../runtime/std/index.js'
 import { GoFlags } from '../go-flags.js'
-import type { ProgramContext, ProgramHandlers, ProgramResponse } from '../program.js'
+import type { ProgramContext, ProgramHandlers, ProgramResponse } from '../stand-in-program-interface.js'
 import { jsonResponse, parseQuery, serveHttp, textResponse } from '../web/http-server.js'
 
 const roundMs = 5_000

@@ -5,7 +5,7 @@
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { GoFlags } from '../go-flags.js'
-import type { ProgramContext, ProgramHandlers, ProgramResponse } from '../program.js'
+import type { ProgramContext, ProgramHandlers, ProgramResponse } from '../stand-in-program-interface.js'
 import { parseQuery, serveHttp, textResponse } from '../web/http-server.js'
 
 const decoder = new TextDecoder()

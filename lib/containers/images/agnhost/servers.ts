@@ -2,7 +2,7 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { GoFlags } from '../go-flags.js'
-import type { ProgramContext, ProgramHandlers, ProgramResponse } from '../program.js'
+import type { ProgramContext, ProgramHandlers, ProgramResponse } from '../stand-in-program-interface.js'
 import { escapeHtml } from '../web/default-pages.js'
 import { exitOnTermination, jsonResponse, parseQuery, redirect, serveHttp, textResponse } from '../web/http-server.js'
 import { extensionOf, mediaTypesByExtension } from '../web/mime.js'

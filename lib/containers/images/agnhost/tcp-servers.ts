@@ -2,7 +2,7 @@
 
 import { joinHostPort } from '../../../runtime/std/index.js'
 import { GoFlags } from '../go-flags.js'
-import type { ProgramContext, ProgramHandlers, SocketReply } from '../program.js'
+import type { ProgramContext, ProgramHandlers, SocketReply } from '../stand-in-program-interface.js'
 import { exitOnTermination } from '../web/http-server.js'
 
 const noBytes = new Uint8Array(0)

@@ -2,8 +2,8 @@
 // test has marked for it.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import type { ProgramContext, ProgramHandlers } from '../program.js'
-import { type NamedContainer, type ReviewRequest, serveReviews } from './review-server.js'
+import type { ProgramContext, ProgramHandlers } from '../stand-in-program-interface.js'
+import { type NamedContainer, type ReviewRequest, serveReviews } from './webhook-https-server.js'
 
 const testKey = 'webhook-e2e-test'
 const delayMs = 5_000

@@ -5,7 +5,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
 import { errorMessageOf, requestApi } from '../in-cluster-client.js'
 import { InClusterInformer, type InformerMetadata, objectPath } from '../in-cluster-informer.js'
-import type { ProgramContext } from '../program.js'
+import type { ProgramContext } from '../stand-in-program-interface.js'
 import { type Certificate, ownerOf, type TlsSecret } from './certificates.js'
 import { certificatesPath, secretsPath } from './controller.js'
 

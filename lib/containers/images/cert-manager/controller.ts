@@ -9,7 +9,7 @@ import { deepEqual } from '../../../kubernetes/object/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
 import { errorMessageOf, requestApi } from '../in-cluster-client.js'
 import { InClusterInformer, type InformerMetadata, objectPath } from '../in-cluster-informer.js'
-import type { ProgramContext } from '../program.js'
+import type { ProgramContext } from '../stand-in-program-interface.js'
 import {
   type Certificate,
   type ConditionReason,

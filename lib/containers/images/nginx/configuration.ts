@@ -4,11 +4,11 @@
 // directives. The directives in `ignoredDirectives` do not affect this server's responses, so they are ignored.
 
 import { mediaTypesByExtension } from '../web/mime.js'
-import { type AccessRule, parseAccessRule } from './access.js'
+import { type AccessRule, parseAccessRule } from './allow-deny-directives.js'
+import { configError, type Directive } from './config-parser.js'
 import { type Expiry, parseExpiry } from './expiry.js'
 import { parseMap, type VariableMap } from './maps.js'
 import { parseRewriteRule, type RewriteRule } from './rewrite.js'
-import { configError, type Directive } from './syntax.js'
 import { checkVariables } from './variables.js'
 
 export interface NginxConfig {

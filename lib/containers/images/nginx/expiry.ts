@@ -1,6 +1,6 @@
 // Implements the `expires` directive, which sets the Expires and Cache-Control response headers.
 
-import { configError, type Directive } from './syntax.js'
+import { configError, type Directive } from './config-parser.js'
 
 export type Expiry = 'off' | 'epoch' | 'max' | number // A number is a duration in seconds.
 

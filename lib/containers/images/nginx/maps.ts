@@ -1,6 +1,6 @@
 // Implements `map SOURCE $NAME { VALUE RESULT; … }`, which derives a variable from other variables.
 
-import { configError, type Directive } from './syntax.js'
+import { configError, type Directive } from './config-parser.js'
 
 export interface VariableMap {
   readonly source: string

@@ -5,13 +5,13 @@
 import { formatTime } from '../../../kubernetes/object/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
-import type { Certificate, Image, ProgramContext, ProgramHandlers, ProgramResponse } from '../program.js'
+import type { Certificate, Image, ProgramContext, ProgramHandlers, ProgramResponse } from '../stand-in-program-interface.js'
 import { formatAccessLog } from '../web/default-pages.js'
+import { ConfigError, configError, type Directive, parseConfiguration } from './config-parser.js'
 import { buildConfig, type NginxConfig } from './configuration.js'
-import { imageFiles, mainConfigFile } from './files.js'
+import { imageFiles, mainConfigFile } from './default-image-files.js'
 import { parseProxyUrl } from './proxy.js'
 import { serve } from './server.js'
-import { ConfigError, configError, type Directive, parseConfiguration } from './syntax.js'
 
 /** In the real nginxhttps image, this script runs nginx and reloads it when the configuration changes. */
 const autoReloadScript = '/home/auto-reload-nginx.sh'

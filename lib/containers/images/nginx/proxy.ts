@@ -4,7 +4,7 @@
 import { endToEndHeaders } from '../../../io/sockets/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
 import { setOwn, splitHostPort } from '../../../runtime/std/index.js'
-import type { ProgramResponse } from '../program.js'
+import type { ProgramResponse } from '../stand-in-program-interface.js'
 import type { LocationBlock, NginxConfig } from './configuration.js'
 import { expandVariables, type RequestContext } from './variables.js'
 

@@ -1,7 +1,7 @@
 // Implements the `rewrite` and `set` directives, which are applied in order before a request is handled.
 
 import { normalizeRequestPath } from '../web/request-path.js'
-import { configError, type Directive } from './syntax.js'
+import { configError, type Directive } from './config-parser.js'
 import { expandVariables, type RequestContext } from './variables.js'
 
 export type RewriteRule =

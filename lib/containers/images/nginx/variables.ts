@@ -3,10 +3,10 @@
 import type { HttpRequest } from '../../../io/http/index.js'
 import { formatTime } from '../../../kubernetes/object/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
-import type { ProgramContext } from '../program.js'
+import type { ProgramContext } from '../stand-in-program-interface.js'
 import { queryOf } from '../web/request-path.js'
+import { configError } from './config-parser.js'
 import { evaluateMap, type VariableMap } from './maps.js'
-import { configError } from './syntax.js'
 
 /** The state of one request while the server handles it. */
 export interface RequestContext {

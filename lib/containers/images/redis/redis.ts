@@ -5,7 +5,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import { GoFlags } from '../go-flags.js'
-import type { Image, ProgramContext, ProgramHandlers, SocketReply } from '../program.js'
+import type { Image, ProgramContext, ProgramHandlers, SocketReply } from '../stand-in-program-interface.js'
 import { exitOnTermination } from '../web/http-server.js'
 import { bitnamiEntrypoint, bitnamiFiles, bitnamiRunScript, optionsFromEnv } from './bitnami.js'
 import { commandKind, type Database, execute, isAuthenticated, masterDownError, masterOf, readOnlyError, type Session } from './commands.js'

@@ -5,7 +5,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { errorMessageOf, requestApi } from '../in-cluster-client.js'
 import { InClusterInformer } from '../in-cluster-informer.js'
-import type { ProgramContext } from '../program.js'
+import type { ProgramContext } from '../stand-in-program-interface.js'
 
 interface BootstrapObject {
   /** The last one or two path segments of the image name. */

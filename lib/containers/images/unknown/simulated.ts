@@ -5,7 +5,7 @@
 // successful.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import type { Certificate, Image, ProgramContext, ProgramHandlers, ProgramResponse, SocketReply } from '../program.js'
+import type { Certificate, Image, ProgramContext, ProgramHandlers, ProgramResponse, SocketReply } from '../stand-in-program-interface.js'
 import { createBootstrapObjects } from './bootstrap-objects.js'
 import { wellKnownPorts } from './well-known-ports.js'
 

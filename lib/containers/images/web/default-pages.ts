@@ -2,7 +2,7 @@
 // load balancing visible.
 
 import type { HttpRequest } from '../../../io/http/index.js'
-import type { ProgramContext, ProgramResponse } from '../program.js'
+import type { ProgramContext, ProgramResponse } from '../stand-in-program-interface.js'
 
 export function welcomePage({ image, pod }: Pick<ProgramContext, 'image' | 'pod'>, name: string): string {
   const details = { Image: image, Pod: `${pod.namespace}/${pod.name}`, Node: pod.node, 'Pod IP': pod.ip }

@@ -2,8 +2,8 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { decodeUtf8, joinHostPort } from '../../../runtime/std/index.js'
-import type { Image, ProgramContext, ProgramHandlers, ProgramResponse } from '../program.js'
 import { encodeCommand, formatReply } from '../redis/protocol.js'
+import type { Image, ProgramContext, ProgramHandlers, ProgramResponse } from '../stand-in-program-interface.js'
 import { jsonResponse, parseQuery, serveHttp, textResponse } from './http-server.js'
 
 export const guestbookFrontend: Image = {

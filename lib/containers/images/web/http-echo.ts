@@ -1,7 +1,7 @@
 // A stand-in for http-echo, which responds to every request with a configured text.
 
 import { GoFlags } from '../go-flags.js'
-import type { Image, ProgramContext, ProgramHandlers } from '../program.js'
+import type { Image, ProgramContext, ProgramHandlers } from '../stand-in-program-interface.js'
 import { serveHttp, textResponse } from './http-server.js'
 
 export const httpEcho: Image = {

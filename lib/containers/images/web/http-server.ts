@@ -1,7 +1,7 @@
 // Shared code for the HTTP stand-ins, which builds responses, parses queries and handles termination signals.
 
 import { percentDecode, setOwn } from '../../../runtime/std/index.js'
-import type { ProgramContext, ProgramHandlers, ProgramResponse } from '../program.js'
+import type { ProgramContext, ProgramHandlers, ProgramResponse } from '../stand-in-program-interface.js'
 import { escapeHtml } from './default-pages.js'
 
 export const textResponse = (status: number, body: string, contentType = 'text/plain; charset=utf-8'): ProgramResponse => ({

@@ -4,7 +4,7 @@
 import type { HttpRequest } from '../../../io/http/index.js'
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { decodeUtf8 } from '../../../runtime/std/index.js'
-import type { Image, ProgramContext, ProgramHandlers, ProgramResponse } from '../program.js'
+import type { Image, ProgramContext, ProgramHandlers, ProgramResponse } from '../stand-in-program-interface.js'
 import { jsonResponse, parseQuery, redirect, serveHttp, textResponse } from './http-server.js'
 import { titleCase } from './whoami.js'
 

@@ -4,7 +4,7 @@
 import { formatTime } from '../../../kubernetes/object/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
 import { osRelease } from '../os-release.js'
-import type { Image, ProgramContext, ProgramHandlers, ProgramResponse } from '../program.js'
+import type { Image, ProgramContext, ProgramHandlers, ProgramResponse } from '../stand-in-program-interface.js'
 import { errorPage, escapeHtml, formatAccessLog, welcomePage } from './default-pages.js'
 import { extensionOf, mediaTypesByExtension } from './mime.js'
 import { normalizeRequestPath, queryOf } from './request-path.js'

@@ -5,7 +5,7 @@ import { fieldValues } from '../../../io/sockets/index.js'
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { decodeUtf8 } from '../../../runtime/std/index.js'
 import { GoFlags } from '../go-flags.js'
-import type { Image, ProgramContext, ProgramHandlers, ProgramResponse } from '../program.js'
+import type { Image, ProgramContext, ProgramHandlers, ProgramResponse } from '../stand-in-program-interface.js'
 import { jsonResponse, serveHttp, textResponse } from './http-server.js'
 
 export const podinfo: Image = {

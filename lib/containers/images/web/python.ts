@@ -3,7 +3,7 @@
 
 import { formatTime } from '../../../kubernetes/object/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
-import type { Image, ProgramContext, ProgramHandlers, ProgramResponse } from '../program.js'
+import type { Image, ProgramContext, ProgramHandlers, ProgramResponse } from '../stand-in-program-interface.js'
 import { escapeHtml } from './default-pages.js'
 import { textResponse } from './http-server.js'
 import { extensionOf, mediaTypesByExtension } from './mime.js'

@@ -4,7 +4,7 @@
 import type { HttpRequest } from '../../../io/http/index.js'
 import { fieldValues } from '../../../io/sockets/index.js'
 import { GoFlags } from '../go-flags.js'
-import type { Image, ProgramContext, ProgramHandlers } from '../program.js'
+import type { Image, ProgramContext, ProgramHandlers } from '../stand-in-program-interface.js'
 import { jsonResponse, parseQuery, serveHttp, textResponse } from './http-server.js'
 
 export const whoami: Image = {

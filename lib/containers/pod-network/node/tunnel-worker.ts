@@ -1,4 +1,4 @@
-// The worker thread at this process's end of the tunnel (../tunnel.ts). It delays, duplicates and reorders the packets of real pods.
+// The worker thread at this process's end of the tunnel (../packet-fault-tunnel.ts). It delays, duplicates and reorders the packets of real pods.
 // It posts one message when its socket is listening.
 
 import * as dgram from 'node:dgram'

@@ -1,4 +1,4 @@
-// Sets up the tunnel (../tunnel.ts), and controls the worker thread that holds its packets (tunnel-worker.ts).
+// Sets up the tunnel (../packet-fault-tunnel.ts), and controls the worker thread that holds its packets (tunnel-worker.ts).
 
 import { once } from 'node:events'
 import * as fs from 'node:fs'

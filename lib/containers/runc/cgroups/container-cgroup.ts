@@ -8,7 +8,7 @@ import type { ContainerResources, RuntimeEvent } from '../../../kubernetes/kubel
 import { ignoreErrors } from '../../directories/index.js'
 import { type Cgroup, cgroupPids, type Delegation } from './delegation.js'
 import { cgroupSettings, parseCounter, unenforcedLimitsMessage } from './limits.js'
-import { readFileOrEmpty, type Usage, usageOfProcesses } from './processes.js'
+import { readFileOrEmpty, type Usage, usageOfProcesses } from './proc-usage-reader.js'
 
 const removalTriesMax = 200
 const retryIntervalMs = 10

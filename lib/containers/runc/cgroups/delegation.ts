@@ -7,7 +7,7 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import type { Hierarchy } from './hierarchies.js'
 import type { CgroupVersion } from './limits.js'
-import { descendantsOf, readFileOrEmpty } from './processes.js'
+import { descendantsOf, readFileOrEmpty } from './proc-usage-reader.js'
 
 /** One cgroup, across all mounted hierarchies. */
 export interface Cgroup {

@@ -8,7 +8,7 @@ import { constants } from 'node:os'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ignoreErrors } from '../../directories/index.js'
-import { isStopped, parentOf, pidsIn, processesOfContainer } from './processes.js'
+import { isStopped, parentOf, pidsIn, processesOfContainer } from './proc-usage-reader.js'
 
 interface Node {
   toHostPath(inside: string): string

@@ -13,7 +13,7 @@ import { ContainerCgroup } from './container-cgroup.js'
 import { childCgroup, type Delegation, delegationOf, enableControllers, isWritable } from './delegation.js'
 import { Freezer } from './freezer.js'
 import { type Hierarchy, parseHierarchies } from './hierarchies.js'
-import { readFileOrEmpty } from './processes.js'
+import { readFileOrEmpty } from './proc-usage-reader.js'
 
 /** The operations that are needed inside the node's namespaces. */
 export interface CgroupsNode {

@@ -12,10 +12,10 @@ import { NodeCgroups } from '../cgroups/index.js'
 import { type ContainerStartResult, hasKnownRaces, type RuncExecRequest } from '../index.js'
 import { NodeVolumes } from '../volumes/index.js'
 import { prepareLayersFolder } from './bundle.js'
+import type { ContainerTask } from './container-process-handle.js'
 import { NodeNamespaces } from './node-namespaces.js'
 import { type RuncNodeDependencies, RunningContainer } from './running-container.js'
 import { mountShmScript, nodeShmOf, Sandbox } from './sandbox.js'
-import type { ContainerTask } from './task.js'
 
 const execsMax = 512
 

@@ -22,11 +22,11 @@ import {
 } from '../index.js'
 import type { NodeVolumes } from '../volumes/index.js'
 import { Bundle, checkMountPoints } from './bundle.js'
+import { ContainerTask } from './container-process-handle.js'
 import { readImageText } from './image-files.js'
 import type { NodeNamespaces } from './node-namespaces.js'
 import { RuncProcess } from './runc-process.js'
 import type { Sandbox } from './sandbox.js'
-import { ContainerTask } from './task.js'
 
 /** The services and settings that all containers of a node share. */
 export interface RuncNodeDependencies extends Pick<SpecInputs, 'ids' | 'oomScoreMin'> {

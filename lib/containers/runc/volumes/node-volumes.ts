@@ -31,7 +31,7 @@ import { writeAtomically } from './atomic-writer.js'
 import { hostPathEvents } from './host-path-events.js'
 import { MountedRoot } from './mounted-root.js'
 import { mountInDirectory, type NodeMountNamespace, unmount } from './node-mounts.js'
-import { withMappedOwners } from './owners.js'
+import { withMappedOwners } from './owner-id-validation.js'
 import { makeMountPoint, prepareHostPath, readRegularFile, resolveSubPath, resolveVolumeBase } from './volume-paths.js'
 
 /** An entry of `mounts` in the OCI runtime specification. */

@@ -6,8 +6,8 @@
 import type { SessionResult } from '../../../kubernetes/kubelet/index.js'
 import { type Rejection, reject, type Sink } from '../../../runtime/actor/index.js'
 import type { ShellSessionRequest as SessionRequest } from '../index.js'
-import { type AskClient, ClientSession } from './client-session.js'
-import type { ShellCommand } from './command.js'
+import { type AskClient, ClientSession } from './exec-client-session.js'
+import type { ShellCommand } from './running-command.js'
 import { ShellTerminal } from './terminal/terminal.js'
 
 /** The operations that sessions need from the shell port. */

@@ -42,13 +42,13 @@ import {
   type ShellWrite,
   terminationMessageBytesMax
 } from '../index.js'
-import type { AskClient, ClientSession } from './client-session.js'
-import { executableNotFound, runToCompletion, ShellCommand } from './command.js'
+import { PipeInput } from './client-stdin.js'
+import type { AskClient, ClientSession } from './exec-client-session.js'
 import { ExecSessions, type ExecSessionsHost } from './exec-sessions.js'
 import { readEntry, readFileOrNull, readVolumeFile, writeRunFile } from './file-access.js'
-import { PipeInput } from './input.js'
-import { OutputBatcher } from './output.js'
-import { OwnerClient } from './owner-client.js'
+import { OutputBatcher } from './output-batching.js'
+import { OwnerClient } from './owning-actor-requests.js'
+import { executableNotFound, runToCompletion, ShellCommand } from './running-command.js'
 import { SleepTimers } from './sleep-timers.js'
 import { ProcessTable, type ProgramResult } from './system/process-table.js'
 import { ShellTerminal } from './terminal/terminal.js'

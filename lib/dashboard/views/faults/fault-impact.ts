@@ -4,12 +4,12 @@
 import type { Problem } from '../../../kubernetes/health/index.js'
 import type { ActionRecord, ActorRecord, TraceRecord } from '../../../runtime/trace/index.js'
 import { ClusterHistory } from '../../cluster-history/index.js'
+import { problemsAt } from '../event-feed/cluster-problems.js'
+import { Story } from '../event-feed/event-feed.js'
+import { targetIncludes } from '../event-feed/narrator.js'
+import type { StoryEvent } from '../event-feed/notable-changes.js'
+import type { Sentence } from '../event-feed/sentence-merging.js'
 import { claimsLeadership } from '../leaders.js'
-import { targetIncludes } from '../story/narrator.js'
-import { problemsAt } from '../story/problems.js'
-import type { Sentence } from '../story/sentences.js'
-import { Story } from '../story/story.js'
-import type { StoryEvent } from '../story/story-events.js'
 
 /** The result of trying to write through the API after a fault. */
 interface WriteProbe {

@@ -3,8 +3,8 @@
 import type { MessageRecord } from '../../../runtime/trace/index.js'
 import type { ClusterHistory } from '../../cluster-history/index.js'
 import { isDashboardMessage } from '../short-names.js'
-import { apiCallOf, keyOfCall } from './api-call.js'
-import { findWrite, watchRevisionsOf, writtenRevisionOf } from './revisions.js'
+import { findWrite, watchRevisionsOf, writtenRevisionOf } from './message-revision-links.js'
+import { apiCallOf, keyOfCall } from './parse-api-request.js'
 
 export interface CausalChain {
   readonly selected: MessageRecord

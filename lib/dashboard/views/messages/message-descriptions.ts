@@ -2,7 +2,7 @@
 
 import { type MessageRecord, parseRaftSummary, type RaftMessageSummary } from '../../../runtime/trace/index.js'
 import { isClientPort } from '../short-names.js'
-import { apiCallOf, keyOfCall } from './api-call.js'
+import { apiCallOf, keyOfCall } from './parse-api-request.js'
 
 /** Each topic has the same colour in all views. 'loss' covers notifications that an actor is gone. */
 export type MessageTopic = 'vote' | 'log' | 'request' | 'watch' | 'loss'

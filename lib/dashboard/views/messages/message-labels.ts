@@ -2,8 +2,8 @@
 
 import { formatCount } from '../../../runtime/std/index.js'
 import { type MessageRecord, parseRaftSummary, type RaftMessageSummary } from '../../../runtime/trace/index.js'
-import { apiCallOf } from './api-call.js'
 import { isRaft, isResponse, writtenKeyOf } from './message-descriptions.js'
+import { apiCallOf } from './parse-api-request.js'
 
 const lengthMax = 34
 

@@ -3,7 +3,7 @@
 import type { MessageRecord } from '../../../runtime/trace/index.js'
 import type { ClusterHistory } from '../../cluster-history/index.js'
 import { writtenKeyOf } from './message-descriptions.js'
-import { findApiRequest, watchRevisionsOf, writtenRevisionOf } from './revisions.js'
+import { findApiRequest, watchRevisionsOf, writtenRevisionOf } from './message-revision-links.js'
 
 export interface RequestEffect {
   /** The object's store key, such as `pods/default/web-1`. */

@@ -1,7 +1,7 @@
 // Turns an actor's recorded states into the rows beside its lane: changes, crashes, restarts and pauses.
 
 import type { ActorRecord } from '../../../runtime/trace/index.js'
-import { factChanges } from './fact-changes.js'
+import { factChanges } from './published-state-changes.js'
 import type { ActorRow } from './rows.js'
 
 export function actorRows(states: readonly ActorRecord[], fromUs: number, toUs: number): ActorRow[] {

@@ -7,8 +7,8 @@
 import { addToMultimap } from '../../../runtime/std/index.js'
 import type { MessageRecord } from '../../../runtime/trace/index.js'
 import type { ClusterHistory } from '../../cluster-history/index.js'
-import { batchUsMax, turnUsMax } from './causes.js'
 import type { ActorRow, FaultRow, MessageRow, SequenceRow } from './rows.js'
+import { batchUsMax, turnUsMax } from './violation-causes.js'
 
 /** The order of things that happen in the same microsecond. */
 const ranks = { healing: 0, start: 1, arrival: 2, change: 3, send: 4, fault: 5, stop: 6 }

@@ -1,6 +1,6 @@
 // The rows of a sequence diagram, as plain data.
 
-import type { FactChange } from './fact-changes.js'
+import type { FactChange } from './published-state-changes.js'
 
 export type SequenceRow = MessageRow | FoldRow | ActorRow | FaultRow
 

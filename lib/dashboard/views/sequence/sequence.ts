@@ -4,13 +4,13 @@
 
 import type { NetworkRecord, VerdictRecord } from '../../../runtime/trace/index.js'
 import type { ClusterHistory } from '../../cluster-history/index.js'
+import { isUserActor, verdictAt } from '../event-feed/user-actor-sentences.js'
 import { compareNatural, formatNameList, machineOf } from '../formatting.js'
-import { isUserActor, verdictAt } from '../story/user-actors.js'
 import { actorRows } from './actor-rows.js'
-import { batchUsMax, causesOf } from './causes.js'
 import { foldRepeats, mergeBroadcasts } from './folding.js'
 import { orderedRows } from './ordering.js'
 import { type ActorRow, actorsOf, type FaultRow, type SequenceRow } from './rows.js'
+import { batchUsMax, causesOf } from './violation-causes.js'
 
 export interface SequenceOptions {
   /** The diagram ends at this time, or at the first violation if that is earlier. */

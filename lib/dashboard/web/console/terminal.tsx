@@ -2,9 +2,9 @@
 
 import { useSignal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
+import { openShell } from './exec-websocket.js'
 import type { ConsoleProps } from './pane.js'
-import type { TerminalScreen } from './screen.js'
-import { openShell } from './shell.js'
+import type { TerminalScreen } from './xterm-screen.js'
 
 export function Terminal({ target, container }: ConsoleProps) {
   const box = useRef<HTMLDivElement>(null)
@@ -18,7 +18,7 @@ export function Terminal({ target, container }: ConsoleProps) {
     const notify = (text: string): void => {
       note.value = text
     }
-    const created = import('./screen.js').then(
+    const created = import('./xterm-screen.js').then(
       ({ TerminalScreen }) => (screen.value = box.current === null ? undefined : new TerminalScreen(box.current, notify)),
       () => void notify('The terminal could not be loaded. Reload the page.')
     )

@@ -1,6 +1,6 @@
 // The dashboard's tabs, in order. The first is part of the main bundle, and the others are loaded lazily.
 
-import type { DashboardSource } from '../source.js'
+import type { DashboardSource } from '../trace-source.js'
 import { lazyView } from './lazy-view.js'
 import { messages } from './messages/messages.js'
 import type { View } from './view.js'

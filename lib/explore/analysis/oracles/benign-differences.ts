@@ -1,6 +1,6 @@
 // Recognizes differences that are not bugs, and drops them or turns them into notes. Recovering from a fault may leave harmless traces.
 
-import { isExtra, isMissing } from '../differences.js'
+import { isExtra, isMissing } from '../differences-from-reference.js'
 import { timePlaceholder } from '../name-normalizer.js'
 import { isProgressField } from '../normalized-state.js'
 import type { StateDifference, StepContext } from '../oracle.js'

@@ -1,9 +1,9 @@
 // Detects an operator that exits on its own, or logs a panic that its framework caught. Exiting after losing leadership is correct.
 
+import type { Reference } from '../fault-free-reference.js'
 import type { NormalizedRun } from '../normalized-run.js'
 import { type Oracle, type Symptom, symptomId } from '../oracle.js'
 import type { OperatorExit, RecordedRun, RecordedStep } from '../recorded-run.js'
-import type { Reference } from '../reference.js'
 
 const lineLengthMax = 200
 const idLengthMax = 60

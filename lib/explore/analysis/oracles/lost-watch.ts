@@ -1,7 +1,7 @@
 // Detects an operator that stops watching after a watch error: it drops a watch, or ignores a step that it acts on in the reference.
 
 import type { Oracle, Symptom } from '../oracle.js'
-import { stateOracle } from './state.js'
+import { stateOracle } from './state-mismatch.js'
 
 export const lostWatchOracle: Oracle = context => {
   const { fault, step, phase, isFaultStep, isAfterUnseen, expected } = context

@@ -3,8 +3,8 @@
 import { firstLines, formatCount } from '../../../runtime/std/index.js'
 import type { Finding, ReproductionCount } from '../findings.js'
 import type { StateDifference } from '../oracle.js'
-import type { UpdateSymptom } from './compare.js'
-import { isBugSymptom, type UpdateVerdict } from './verdict.js'
+import type { UpdateSymptom } from './update-versus-fresh-diff.js'
+import { isBugSymptom, type UpdateVerdict } from './update-versus-fresh-verdict.js'
 
 export type SpecChange = NonNullable<Finding['change']>
 

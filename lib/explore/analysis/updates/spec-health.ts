@@ -1,8 +1,8 @@
 // Determines whether a spec works, and whether the operator reports in a status why it does not apply a spec.
 
 import { type ApiObject, isCustomResource, isMap } from '../../../kubernetes/object/index.js'
+import type { StepSample } from '../fault-free-reference.js'
 import type { NormalizedRun } from '../normalized-run.js'
-import type { StepSample } from '../reference.js'
 
 export const errorTextPattern =
   /invalid|immutable|unsupported|not (?:supported|allowed|permitted|found|possible)|can(?:no|')t|unable|refus|reject|forbid|denied|error|fail|ignor|degrad/i

@@ -1,4 +1,4 @@
 // Exports the code that other HTTP proxies share with the HTTP port (`port.ts`), for handling upgrades and piping two
 // connections together.
 
-export { createResponseOnSocket, switchProtocols, upgradeAwareRequestClass } from './upgrade-offer.js'
+export { createResponseOnSocket, switchProtocols, upgradeAwareRequestClass } from './decline-upgrade.js'

@@ -10,14 +10,14 @@ import type { Socket } from 'node:net'
 import type { SecureContextOptions, TLSSocket } from 'node:tls'
 import { registerListener, trackConnections, unregisterListener, verifyPeerChain } from '../../network/index.js'
 import type { HttpListenOptions, HttpRequest } from '../index.js'
-import { BodyQueue } from './body-queue.js'
 import { isIssuedBy } from './certificate-chain.js'
 import { ConnectionLimiter, clientKeyOf } from './connection-limiter.js'
+import { upgradeAwareRequestClass } from './decline-upgrade.js'
 import { type BodyBudget, type Exchange, type ExchangeEvents, Http1Exchange } from './exchange.js'
 import { Http2Connection, type Http2Host } from './http2/connection.js'
 import { IdleGc } from './idle-gc.js'
+import { BodyQueue } from './large-body-limiter.js'
 import { UpgradeExchange } from './streams/upgrade-exchange.js'
-import { upgradeAwareRequestClass } from './upgrade-offer.js'
 
 export interface HttpListenerEvents {
   /** Translates a real address to the address that the cluster uses for it. */

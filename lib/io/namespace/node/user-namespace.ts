@@ -9,8 +9,8 @@ import * as fs from 'node:fs'
 import * as os from 'node:os'
 import type { Duplex } from 'node:stream'
 import { promisify } from 'node:util'
+import { explainUnshareFailure } from './explain-namespace-denial.js'
 import { identityMap, subordinateRange } from './id-mapping.js'
-import { explainUnshareFailure } from './restrictions.js'
 import { findTool, withSystemPath } from './system-tools.js'
 
 export interface UnshareOptions {

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { definePort, type PortFactory, reject } from '../../../runtime/actor/index.js'
 import type { ResourcesProtocol } from '../index.js'
-import { unpack } from './pack.js'
+import { unpack } from './multi-version-archive.js'
 
 const namePattern = /^[\w.-]+(\/[\w.-]+)*$/
 
@@ -56,4 +56,4 @@ export const createResourcesPort = (): PortFactory => () => {
   })
 }
 
-export { pack } from './pack.js'
+export { pack } from './multi-version-archive.js'

@@ -49,13 +49,13 @@ import {
   type SocketsProtocol,
   type Transport
 } from '../index.js'
-import { BackendWatch } from './backend-watch.js'
+import { OwnerResponder } from './actor-served-connections.js'
 import { type CancellableOperation, dial, exchange, fetchOnce } from './client.js'
-import { Gateway } from './gateway.js'
-import { OwnerResponder } from './owner-responder.js'
-import { Pipe } from './pipe.js'
+import { Gateway } from './external-machine-gateway.js'
+import { Pipe } from './proxied-tcp-connection.js'
 import { openTcp } from './tcp.js'
 import { openUdp, UdpListener, type UdpSession } from './udp.js'
+import { BackendWatch } from './wait-for-listeners.js'
 
 export const loadSockets: PortLoader = async () => services => (owner, post) => socketsActor(new Sockets(services, owner, post), owner)
 

@@ -7,7 +7,7 @@
 import * as dgram from 'node:dgram'
 import { applyFaultsToDatagram, type Network, type RouteConditions } from '../../network/index.js'
 import type { Destination, ListenOptions, SocketAddress } from '../index.js'
-import type { OwnerResponder } from './owner-responder.js'
+import type { OwnerResponder } from './actor-served-connections.js'
 
 /** Avoids `dgram.createSocket`, which a module's thread watches to notice the module's own sockets. */
 export const createSocket = (type: dgram.SocketType): dgram.Socket => Reflect.construct(dgram.Socket, [type])

@@ -3,7 +3,7 @@
 
 import type { ApiObject } from '../../object/index.js'
 import type { Resource } from '../resources/catalogue.js'
-import type { CacheReader } from '../storage/storage.js'
+import type { CacheReader } from '../storage/storage-dependencies.js'
 import type { Admission } from './plugin.js'
 
 export interface GroupVersionResource {

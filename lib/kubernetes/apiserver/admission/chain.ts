@@ -2,10 +2,10 @@
 // a request without plugins has no overhead.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { defaultGates, type Gates } from '../../gates/index.js'
+import { defaultGates, type Gates } from '../../feature-gates/index.js'
 import type { ApiObject } from '../../object/index.js'
 import type { Resource } from '../resources/catalogue.js'
-import { repairMetadata } from './metadata.js'
+import { repairMetadata } from './metadata-repair.js'
 import type { Admission, AdmissionPlugin, Operation, PluginContext, PluginMatchRule, TxnPart } from './plugin.js'
 
 interface PluginsByPhase {

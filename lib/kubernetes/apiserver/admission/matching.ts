@@ -5,7 +5,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { type MatchRule, namespaceKind } from '../../kinds/index.js'
 import { errors, type LabelSelector, matchesLabels, type StatusError, selectorOf } from '../../object/index.js'
 import { findEntry } from '../storage/cache-lookup.js'
-import type { CacheReader } from '../storage/storage.js'
+import type { CacheReader } from '../storage/storage-dependencies.js'
 import { type AdmissionAttributes, equivalentsOf, labelsOf, type ResourceIdentity } from './attributes.js'
 
 export interface MatchCriteria {

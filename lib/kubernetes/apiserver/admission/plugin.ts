@@ -6,12 +6,12 @@
 
 import type { Flow, ParallelFlows } from '../../../runtime/actor/index.js'
 import type { StoreCompare, StoreKeyValue, StoreOp } from '../../../store/storage/index.js'
-import type { Feature } from '../../gates/index.js'
+import type { Feature } from '../../feature-gates/index.js'
 import type { ApiObject, DeleteOptions } from '../../object/index.js'
 import type { Scheme } from '../apply/cross-version-ownership.js'
 import type { AuthorizationContext } from '../authorization/authorizer.js'
 import type { ResourceCall } from '../request/resource-call.js'
-import type { KeyedQueue } from '../storage/keyed-queue.js'
+import type { KeyedQueue } from '../storage/shared-object-write-queue.js'
 import type { ServiceRanges } from './services/addresses.js'
 
 export type Operation = 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT'

@@ -18,7 +18,7 @@ import {
   withSortedKeys,
   writeJson
 } from '../../object/index.js'
-import type { ApplyConfiguration } from './configuration.js'
+import type { ApplyConfiguration } from './parse-apply-body.js'
 
 const annotation = 'kubectl.kubernetes.io/last-applied-configuration'
 export const kubectlManager = 'kubectl'

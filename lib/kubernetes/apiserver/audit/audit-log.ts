@@ -5,7 +5,7 @@
 import type { HttpRequest } from '../../../io/http/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
 import { attributesOf } from '../authorization/authorizer.js'
-import type { ServerContext } from '../context/context.js'
+import type { ServerContext } from '../context/actor-protocol.js'
 import type { IncomingRequest } from '../request/incoming-request.js'
 import { parseTarget } from '../request/request-info.js'
 import { makeUid } from '../resources/uid.js'

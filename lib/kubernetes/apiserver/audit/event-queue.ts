@@ -5,7 +5,7 @@
 // backend rejects, are counted and logged.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import type { ServerContext } from '../context/context.js'
+import type { ServerContext } from '../context/actor-protocol.js'
 
 export interface AuditDeliveryOptions {
   /** `batch` does not delay requests, and `blocking` does. `blocking-strict` also fails a request if its arrival cannot be logged. */

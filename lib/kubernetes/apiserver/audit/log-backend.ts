@@ -1,10 +1,10 @@
 // Writes audit events to the file of `--audit-log-path`, as JSON lines or in the legacy text format from before 1.8
 // (apiserver, pkg/audit/format.go).
 
-import { type LogRotation, namedFilesPort } from '../../../io/named-files/index.js'
+import { type LogRotation, namedFilesPort } from '../../../io/config-and-log-files/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { writeJson } from '../../object/index.js'
-import type { ServerContext } from '../context/context.js'
+import type { ServerContext } from '../context/actor-protocol.js'
 import type { AuditBackend, AuditDeliveryOptions, AuditEvent } from './event-queue.js'
 
 export interface AuditLogSettings {

@@ -2,8 +2,8 @@
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { writeJson } from '../../object/index.js'
-import type { ServerContext } from '../context/context.js'
-import { type ConfiguredServer, postToConfiguredServer } from '../remote/configured-server-client.js'
+import type { ServerContext } from '../context/actor-protocol.js'
+import { type ConfiguredServer, postToConfiguredServer } from '../remote/kubeconfig-webhook-client.js'
 import type { AuditBackend, AuditDeliveryOptions } from './event-queue.js'
 
 export interface AuditWebhookSettings {

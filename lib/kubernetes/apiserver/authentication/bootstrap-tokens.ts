@@ -5,7 +5,7 @@
 import { tryAtob } from '../../../runtime/std/index.js'
 import type { Secret } from '../../kinds/index.js'
 import { parseTime } from '../../object/index.js'
-import type { ServerContext } from '../context/context.js'
+import type { ServerContext } from '../context/actor-protocol.js'
 import { findLiveEntry } from './service-account/tokens.js'
 import type { AuthenticatorSettings } from './token-authenticator.js'
 import { type TokenAuthenticator, withApiAudiences } from './token-authenticator.js'

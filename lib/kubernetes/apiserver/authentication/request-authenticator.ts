@@ -4,7 +4,7 @@
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
-import type { ServerContext } from '../context/context.js'
+import type { ServerContext } from '../context/actor-protocol.js'
 import type { AnonymousAuthSettings, AuthenticationConfiguration } from './configuration.js'
 import { OidcAuthenticator } from './oidc/oidc-authenticator.js'
 import { proxiedUser, type RequestHeaderSettings } from './request-header.js'

@@ -3,7 +3,7 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { decodeBase64Url } from '../../../runtime/std/index.js'
-import type { CacheReader } from '../storage/storage.js'
+import type { CacheReader } from '../storage/storage-dependencies.js'
 import type { AuthenticationConfiguration } from './configuration.js'
 import type { RequestHeaderSettings } from './request-header.js'
 import type { SigningKey } from './service-account/signing-key.js'

@@ -1,9 +1,9 @@
 // Lists all token authenticators in upstream's order. Each is only active if the settings enable it.
 
-import type { ServerContext } from '../context/context.js'
+import type { ServerContext } from '../context/actor-protocol.js'
 import { bootstrapTokens } from './bootstrap-tokens.js'
+import { programTokens } from './host-program-tokens.js'
 import { oidcAuthenticator } from './oidc/oidc-authenticator.js'
-import { programTokens } from './program-tokens.js'
 import { accountTokens } from './service-account/tokens.js'
 import type { AuthenticatorSettings } from './token-authenticator.js'
 import { type TokenAuthenticator, withApiAudiences } from './token-authenticator.js'

@@ -2,8 +2,8 @@
 // (apiserver, plugin/pkg/authenticator/token/webhook).
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import type { ServerContext } from '../context/context.js'
-import { type ConfiguredServer, postReview } from '../remote/configured-server-client.js'
+import type { ServerContext } from '../context/actor-protocol.js'
+import { type ConfiguredServer, postReview } from '../remote/kubeconfig-webhook-client.js'
 import type { AuthenticationContext, AuthenticatorSettings, TokenAuthenticator, TokenUser } from './token-authenticator.js'
 
 export interface TokenWebhookSettings {

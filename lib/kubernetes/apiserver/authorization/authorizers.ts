@@ -1,7 +1,7 @@
 // Builds the ordered list of authorizers.
 
 import { mastersGroup } from '../authentication/user.js'
-import type { ServerContext } from '../context/context.js'
+import type { ServerContext } from '../context/actor-protocol.js'
 import { type Authorizer, allowed, noOpinion } from './authorizer.js'
 import type { BuiltInAuthorizer } from './configuration.js'
 import { nodeAuthorizer } from './node/node-authorizer.js'

@@ -6,7 +6,7 @@ import type { Kind } from '../../kinds/index.js'
 import { type ApiObject, formatTime } from '../../object/index.js'
 import { keyOf, type Resource } from '../resources/catalogue.js'
 import { makeUid } from '../resources/uid.js'
-import type { Storage } from '../storage/storage.js'
+import type { Storage } from '../storage/storage-dependencies.js'
 
 const writeTimeoutMs = 5_000
 

@@ -9,7 +9,7 @@ import { familyOf } from '../../../runtime/std/index.js'
 import type { EndpointSlice, Endpoints, Service } from '../../kinds/index.js'
 import { dnsReplacedAnnotation, dnsSliceManager } from '../../names/index.js'
 import type { ApiObject } from '../../object/index.js'
-import type { NameServer } from '../context/context.js'
+import type { NameServer } from '../context/actor-protocol.js'
 import type { LoopbackClient } from '../context/loopback.js'
 
 export interface DnsObjects {

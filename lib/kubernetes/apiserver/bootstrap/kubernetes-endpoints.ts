@@ -6,7 +6,7 @@ import { endpointSliceKind, endpointsKind, type Kind } from '../../kinds/index.j
 import { type ApiObject, semanticEqual } from '../../object/index.js'
 import type { LoopbackClient } from '../context/loopback.js'
 import { cachedEntry } from '../storage/cache-lookup.js'
-import type { CacheReader } from '../storage/storage.js'
+import type { CacheReader } from '../storage/storage-dependencies.js'
 
 const name = 'kubernetes'
 const applySuffix = `${name}?fieldManager=kube-apiserver&force=true`

@@ -3,7 +3,7 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Kind, serviceKind } from '../../kinds/index.js'
-import type { CacheReader } from '../storage/storage.js'
+import type { CacheReader } from '../storage/storage-dependencies.js'
 
 /** `create` creates any missing objects. It runs immediately, and again whenever the Service is deleted. */
 export function* maintainKubernetesService({ cache, ctx }: CacheReader, create: () => Flow<void>): Flow<void> {

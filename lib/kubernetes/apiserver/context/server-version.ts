@@ -1,6 +1,6 @@
 // Builds the version information that the server reports.
 
-import { type Gates, minorOf, versionOf } from '../../gates/index.js'
+import { type Gates, minorOf, versionOf } from '../../feature-gates/index.js'
 export function serverVersion(gates: Gates) {
   const minor = minorOf(versionOf(gates))
   return {

@@ -7,7 +7,7 @@
 
 import { resourcesPort } from '../../../io/resources/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
-import { versionedResourceName, versionOf } from '../../gates/index.js'
+import { versionedResourceName, versionOf } from '../../feature-gates/index.js'
 import type { Kind } from '../../kinds/index.js'
 import { errors, type Schema, writeJson } from '../../object/index.js'
 import {

@@ -9,10 +9,10 @@ import { type Flow, open, type Sink, type Source, sleep } from '../../../runtime
 import { toBinaryString } from '../../../runtime/std/index.js'
 import { errors } from '../../object/index.js'
 import { attributesOf } from '../authorization/authorizer.js'
+import type { ServerContext } from '../context/actor-protocol.js'
 import type { ApiFaults, ApiRule, WatchEffect } from '../context/api-fault-rule.js'
-import type { ServerContext } from '../context/context.js'
 import { queryFlag } from '../request/request-info.js'
-import type { OpenWatch } from '../verbs/open-watch.js'
+import type { OpenWatch } from '../verbs/watch-handle.js'
 import { counterTimeoutMs, matchesFaultRule, pickFiringRule } from './rule-matching.js'
 
 /**

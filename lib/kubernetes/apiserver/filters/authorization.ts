@@ -12,7 +12,7 @@ import {
   verdictOf
 } from '../authorization/authorizer.js'
 import { isNoRelationshipError } from '../authorization/node/node-authorizer.js'
-import type { ServerContext } from '../context/context.js'
+import type { ServerContext } from '../context/actor-protocol.js'
 import { freshTimeoutMs } from '../storage/watch-cache/reflector.js'
 import type { Exchange, Filter } from './filter.js'
 

@@ -3,7 +3,7 @@
 
 import { fieldValues } from '../../../io/sockets/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { errors } from '../../object/index.js'
 import { extraOf, valuesOf } from '../authentication/request-header.js'
 import type { User } from '../authentication/user.js'

@@ -3,7 +3,7 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { StatusError } from '../../object/index.js'
-import type { ServerContext } from '../context/context.js'
+import type { ServerContext } from '../context/actor-protocol.js'
 import type { Metrics } from '../monitoring/metrics.js'
 import type { IncomingRequest } from '../request/incoming-request.js'
 import type { ResourceCall } from '../request/resource-call.js'

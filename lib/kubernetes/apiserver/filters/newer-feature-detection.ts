@@ -1,8 +1,8 @@
 // The filter that detects requests for a resource or field that the served Kubernetes version does not have. It never
 // changes a response.
 
-import { gatedFields } from '../../gates/index.js'
-import type { Registry } from '../verbs/registry.js'
+import { gatedFields } from '../../feature-gates/index.js'
+import type { Registry } from '../verbs/handler-dependencies.js'
 import type { Filter } from './filter.js'
 
 const scannedBytesMax = 8_192

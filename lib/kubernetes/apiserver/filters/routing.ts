@@ -18,12 +18,12 @@ import { bodyBytesMax, type IncomingRequest } from '../request/incoming-request.
 import { checkQuery, parseTimeoutMs } from '../request/query-options.js'
 import { isLongRunning, type RequestTarget, type ResourceRequest } from '../request/request-info.js'
 import type { Catalogue } from '../resources/catalogue.js'
-import type { CacheReader } from '../storage/storage.js'
+import type { CacheReader } from '../storage/storage-dependencies.js'
 import { freshTimeoutMs } from '../storage/watch-cache/reflector.js'
 import { type RoutedCall, routeResolverOf, subresourceHandlerOf } from '../subresources/handlers.js'
 import { findVirtualResource, type VirtualContext } from '../virtual/virtual-resources.js'
 import type { Exchange, Filter } from './filter.js'
-import type { StartupState } from './readiness.js'
+import type { StartupState } from './hold-until-ready.js'
 
 export interface RoutingDependencies {
   readonly storage: CacheReader

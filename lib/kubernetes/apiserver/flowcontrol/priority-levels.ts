@@ -9,7 +9,7 @@ import {
 } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
 import { entriesOf } from '../storage/cache-lookup.js'
-import type { CacheReader } from '../storage/storage.js'
+import type { CacheReader } from '../storage/storage-dependencies.js'
 import { defaultFlowSchemas, defaultPriorityLevels } from './default-configuration.js'
 import { sortByPrecedence } from './flow-schemas.js'
 

@@ -16,7 +16,7 @@ import {
 import { type ApiObject, type Condition, findCondition, formatTime, semanticEqual } from '../../object/index.js'
 import type { LoopbackClient } from '../context/loopback.js'
 import { entriesOf } from '../storage/cache-lookup.js'
-import type { CacheReader } from '../storage/storage.js'
+import type { CacheReader } from '../storage/storage-dependencies.js'
 import { freshTimeoutMs } from '../storage/watch-cache/reflector.js'
 import { defaultFlowSchemas, defaultPriorityLevels } from './default-configuration.js'
 import { mandatoryObjectNames, referencesLevel } from './priority-levels.js'

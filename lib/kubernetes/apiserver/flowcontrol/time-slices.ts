@@ -9,7 +9,7 @@
 // webhooks or its store are.
 
 import { ask, type DeferredReply, type Flow, type Ref, sleep } from '../../../runtime/actor/index.js'
-import type { ServerProtocol } from '../context/context.js'
+import type { ServerProtocol } from '../context/actor-protocol.js'
 
 /** The length of a slice. A Lease renewal needs the thread two or three times and must finish within five seconds. */
 export const sliceMs = 200

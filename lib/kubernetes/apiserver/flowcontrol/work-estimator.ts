@@ -2,7 +2,7 @@
 // seats in proportion to the data that they read (apiserver, pkg/util/flowcontrol/request/list_work_estimator.go).
 
 import type { RequestTarget } from '../request/request-info.js'
-import type { CacheReader } from '../storage/storage.js'
+import type { CacheReader } from '../storage/storage-dependencies.js'
 
 const bytesPerSeat = 100_000
 /** A list is written in chunks, so at most this much of it is in memory at once. */

@@ -14,7 +14,7 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { formatFamilies, type MetricFamily, type MetricSample, prometheusContentType } from '../../../runtime/std/index.js'
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { errors } from '../../object/index.js'
 import type { Query } from '../request/request-info.js'
 import type { HttpReply } from '../request/resource-call.js'

@@ -13,7 +13,7 @@ import {
   type MetricSample,
   prometheusContentType
 } from '../../../runtime/std/index.js'
-import { allGates, gateStateOf, versionOf } from '../../gates/index.js'
+import { allGates, gateStateOf, versionOf } from '../../feature-gates/index.js'
 import type { AuditLog } from '../audit/audit-log.js'
 import { serverVersion } from '../context/server-version.js'
 import type { FlowControl } from '../flowcontrol/flow-control.js'
@@ -21,7 +21,7 @@ import type { IncomingRequest } from '../request/incoming-request.js'
 import { isLongRunning, type ResourceRequest } from '../request/request-info.js'
 import type { HttpReply } from '../request/resource-call.js'
 import type { Resource } from '../resources/catalogue.js'
-import type { Storage } from '../storage/storage.js'
+import type { Storage } from '../storage/storage-dependencies.js'
 
 const seriesMax = 4096
 const inflightWindowMs = 1000

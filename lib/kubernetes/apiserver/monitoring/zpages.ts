@@ -1,6 +1,6 @@
 // Serves `/flagz` and `/statusz`, either as human-readable text or as config.k8s.io objects (apiserver, pkg/server/flagz and statusz).
 
-import { type Gates, versionOf } from '../../gates/index.js'
+import { type Gates, versionOf } from '../../feature-gates/index.js'
 import { errors, formatTime } from '../../object/index.js'
 import { formatYaml } from '../../yaml/index.js'
 import { jsonType, parseAccept, yamlType } from '../request/content-negotiation.js'

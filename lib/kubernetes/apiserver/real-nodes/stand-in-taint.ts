@@ -3,7 +3,7 @@
 import { configMapKind, type Node } from '../../kinds/index.js'
 import { isStandIn, standInSettings, standInTaint, standInTaintedMarker } from '../../names/index.js'
 import { cachedEntry } from '../storage/cache-lookup.js'
-import type { CacheReader } from '../storage/storage.js'
+import type { CacheReader } from '../storage/storage-dependencies.js'
 
 /** Returns undefined if no real node is expected yet, and false if an administrator has disabled the taint. */
 export function isStandInTaintEnabled(reader: CacheReader): boolean | undefined {

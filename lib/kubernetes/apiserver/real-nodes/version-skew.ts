@@ -1,6 +1,6 @@
 // Checks upstream's version skew policy. A kubelet must not be newer than the API server, or more than three minor versions older.
 
-import { type Gates, minorOf, versionOf } from '../../gates/index.js'
+import { type Gates, minorOf, versionOf } from '../../feature-gates/index.js'
 
 const minorSkewMax = 3
 

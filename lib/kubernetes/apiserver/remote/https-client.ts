@@ -8,7 +8,7 @@ import { type FetchResponse, formatFetchError, type OutgoingHeaders, socketsPort
 import { ask, type Flow, type Outcome } from '../../../runtime/actor/index.js'
 import type { Service } from '../../kinds/index.js'
 import { StatusError } from '../../object/index.js'
-import type { CacheReader } from '../storage/storage.js'
+import type { CacheReader } from '../storage/storage-dependencies.js'
 import { formatRequestError, type RequestHop, sendWithRetries } from './redirects-and-retries.js'
 import { type EndpointDestination, getCachedCoreObject, pickServiceEndpoint } from './service-endpoints.js'
 import { authorityOf, cleanPath, isSameServer, parseUrl, type Url } from './url.js'

@@ -5,7 +5,7 @@
 import type { FetchResponse } from '../../../io/sockets/index.js'
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { isMap, readJson } from '../../object/index.js'
-import type { ServerContext } from '../context/context.js'
+import type { ServerContext } from '../context/actor-protocol.js'
 import { authorityOf, resolveUrl, type Url } from './url.js'
 
 /** One request in a chain of redirects or retries. */

@@ -6,7 +6,7 @@ import { endpointAt } from '../../network/index.js'
 import { type ApiObject, errors } from '../../object/index.js'
 import { keyOf } from '../resources/catalogue.js'
 import { entriesOf } from '../storage/cache-lookup.js'
-import type { CacheReader } from '../storage/storage.js'
+import type { CacheReader } from '../storage/storage-dependencies.js'
 
 export type EndpointDestination = Destination
 

@@ -5,7 +5,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import type { PolicyRule } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
 import type { User } from '../authentication/user.js'
-import type { StoredChange } from '../context/history-entry.js'
+import type { StoredChange } from '../context/request-history-entry.js'
 import type { Resource } from '../resources/catalogue.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'
 import type { NegotiatedFormat } from './content-negotiation.js'
@@ -60,7 +60,7 @@ export interface AuditRecord {
 
 /**
  * The history record of a request. Filters and handlers add information to it while they serve the request (see
- * filters/history.ts).
+ * filters/request-history.ts).
  */
 export interface HistoryRecord {
   /** True while a fault rule holds back the request or its watch events. */

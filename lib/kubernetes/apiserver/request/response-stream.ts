@@ -2,7 +2,7 @@
 
 import { httpPort } from '../../../io/http/index.js'
 import { ask, type Flow, type Outcome } from '../../../runtime/actor/index.js'
-import type { ServerContext } from '../context/context.js'
+import type { ServerContext } from '../context/actor-protocol.js'
 import type { HttpReply } from './resource-call.js'
 import { type FilterHeaders, responseHeadersOf } from './response-headers.js'
 

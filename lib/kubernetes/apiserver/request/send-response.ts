@@ -4,7 +4,7 @@ import { type HttpRequest, type HttpResponse, httpPort } from '../../../io/http/
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { concatBytes } from '../../../runtime/std/index.js'
 import { errors, StatusError } from '../../object/index.js'
-import type { ServerContext } from '../context/context.js'
+import type { ServerContext } from '../context/actor-protocol.js'
 import { isUpgrade, prefersProtobuf, type WireFormat, wantsPrettyPrint } from './content-negotiation.js'
 import { type BodyChunk, type BodyChunks, iterateChunks } from './list-chunks.js'
 import type { ProtobufCodec } from './protobuf/codec.js'

@@ -3,7 +3,7 @@
 // The API responds to them as upstream does, which often means silently dropping a field. `kabuki up` and
 // `kabuki status` therefore report them.
 
-import { type Feature, type Gates, gatesOf, type KubernetesVersion, kubernetesVersions, versionOf } from '../../gates/index.js'
+import { type Feature, type Gates, gatesOf, type KubernetesVersion, kubernetesVersions, versionOf } from '../../feature-gates/index.js'
 import { type Kind, kindsForGates } from '../../kinds/index.js'
 
 interface Release {

@@ -4,7 +4,7 @@ import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
 import type { Kind } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
-import type { CacheReader } from './storage.js'
+import type { CacheReader } from './storage-dependencies.js'
 import type { CacheEntry } from './watch-cache/entry.js'
 import { freshTimeoutMs } from './watch-cache/reflector.js'
 

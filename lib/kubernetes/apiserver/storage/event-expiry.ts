@@ -3,7 +3,7 @@
 
 import type { Flow, ParallelFlows } from '../../../runtime/actor/index.js'
 import { type ApiObject, parseTime } from '../../object/index.js'
-import type { Storage } from './storage.js'
+import type { Storage } from './storage-dependencies.js'
 import type { CacheEntry } from './watch-cache/entry.js'
 import type { Cacher } from './watch-cache/watch-cache.js'
 

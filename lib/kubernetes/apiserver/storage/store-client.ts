@@ -4,7 +4,7 @@
 // - A transaction with an unknown outcome is resent only if the caller marks it as repeatable. Such transactions are
 //   compare-and-swaps, so at most one attempt takes effect.
 // - Objects are encrypted and decrypted here (see encryption/), and large ones are compressed before they are sent
-//   (lib/runtime/std/packed-value.ts).
+//   (lib/runtime/std/compressed-value.ts).
 // - If membership can change, the client rediscovers the members when none of the known ones responds.
 // - The client switches to the leader once a follower has named it.
 // - Once the store is found to have been restored from a backup, every request fails.

@@ -28,7 +28,7 @@ import { admitSubresourceBody } from '../verbs/create.js'
 import { validateDeleteOptions } from '../verbs/delete-options.js'
 import { removeAdmitted } from '../verbs/deletion.js'
 import { guaranteedUpdate, preconditionFailure, readEntry, type UpdateDecision } from '../verbs/guaranteed-update.js'
-import type { Registry } from '../verbs/registry.js'
+import type { Registry } from '../verbs/handler-dependencies.js'
 
 const expected: ExpectedType = {
   apiVersion: 'policy/v1',

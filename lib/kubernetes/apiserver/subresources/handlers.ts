@@ -10,7 +10,7 @@ import type { AuthenticationContext } from '../authentication/token-authenticato
 import { isUpgrade } from '../request/content-negotiation.js'
 import type { IncomingRequest } from '../request/incoming-request.js'
 import type { HttpReply, ResourceCall } from '../request/resource-call.js'
-import type { Registry } from '../verbs/registry.js'
+import type { Registry } from '../verbs/handler-dependencies.js'
 import { serveVerb } from '../verbs/serve-verb.js'
 import { bind } from './binding.js'
 import { admitConnection } from './connect-options.js'

@@ -5,7 +5,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { errors } from '../../object/index.js'
 import type { IncomingRequest } from '../request/incoming-request.js'
 import type { ResourceCall } from '../request/resource-call.js'
-import type { Registry } from '../verbs/registry.js'
+import type { Registry } from '../verbs/handler-dependencies.js'
 import { awaitRevision } from '../verbs/resource-version.js'
 import { kubeletRouteOf, type RelayRoute } from './kubelet-connection.js'
 

@@ -15,7 +15,7 @@ import { getCachedCoreObject, parsePortNumber, pickServiceEndpoint } from '../re
 import type { IncomingRequest } from '../request/incoming-request.js'
 import type { HttpReply, ResourceCall } from '../request/resource-call.js'
 import { entriesOf, memoizePerEntry } from '../storage/cache-lookup.js'
-import type { Registry } from '../verbs/registry.js'
+import type { Registry } from '../verbs/handler-dependencies.js'
 import { awaitRevision } from '../verbs/resource-version.js'
 import { type RelayRoute, relayHeaders } from './kubelet-connection.js'
 

@@ -11,7 +11,7 @@ import { readYaml } from '../../yaml/index.js'
 import { getCachedCoreObject } from '../remote/service-endpoints.js'
 import { type Query, queryFlag } from '../request/request-info.js'
 import { keyOf } from '../resources/catalogue.js'
-import type { CacheReader } from '../storage/storage.js'
+import type { CacheReader } from '../storage/storage-dependencies.js'
 
 export interface StubbedExec {
   readonly answer: ExecAnswer

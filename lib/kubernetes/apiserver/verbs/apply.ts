@@ -21,15 +21,15 @@ import {
   StatusError,
   setOwn
 } from '../../object/index.js'
-import { type ApplyConfiguration, formatGroupVersionKind, readConfiguration } from '../apply/configuration.js'
 import { conflictError } from '../apply/conflicts.js'
 import { CrossVersionOwnership, hasOtherVersions } from '../apply/cross-version-ownership.js'
 import { managerOf, resetFields, setEntries } from '../apply/field-ownership.js'
 import { excludeLastAppliedConflicts, kubectlManager, updateLastApplied } from '../apply/last-applied.js'
+import { type ApplyConfiguration, formatGroupVersionKind, readConfiguration } from '../apply/parse-apply-body.js'
 import { checkObject, type ExpectedType, expectedTypeOf, fieldValidationOf, isDryRun } from '../request/decoding.js'
 import { queryFlag } from '../request/request-info.js'
 import type { HttpReply, ResourceCall } from '../request/resource-call.js'
-import type { Registry } from './registry.js'
+import type { Registry } from './handler-dependencies.js'
 import { checkNames, decideUpdate, updateOrCreate } from './update.js'
 
 export function* apply(registry: Registry, call: ResourceCall): Flow<HttpReply> {

@@ -7,11 +7,11 @@ import { type ApiObject, errors, parseTime } from '../../object/index.js'
 import type { HttpReply, ResourceCall } from '../request/resource-call.js'
 import { ResponseSerializer } from '../request/serializer.js'
 import { cachedEntry } from '../storage/cache-lookup.js'
-import type { Storage } from '../storage/storage.js'
+import type { Storage } from '../storage/storage-dependencies.js'
 import { formatStoreFailure } from '../storage/store-client.js'
 import { CacheEntry } from '../storage/watch-cache/entry.js'
 import { entryReply, listReply } from './get-and-list.js'
-import type { Registry } from './registry.js'
+import type { Registry } from './handler-dependencies.js'
 
 export function* readComponentStatuses(registry: Registry, call: ResourceCall): Flow<HttpReply> {
   const store = yield* registry.store.revision(call.deadlineMs)

@@ -3,7 +3,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { beforeCreate, customResourceDefinitionKind, dropGatedFields, warningsOf, wipeSystemFields } from '../../kinds/index.js'
 import { type ApiObject, adaptLabelErrors, cloneJson, errors, type StatusError } from '../../object/index.js'
-import { dedupOwnerReferences } from '../admission/metadata.js'
+import { dedupOwnerReferences } from '../admission/metadata-repair.js'
 import type { Admission } from '../admission/plugin.js'
 import { trackFieldsOnCreate } from '../apply/field-ownership.js'
 import { awaitCrdConditions } from '../crd/crd-reconciler.js'
@@ -15,7 +15,7 @@ import { makeUid } from '../resources/uid.js'
 import { CacheEntry } from '../storage/watch-cache/entry.js'
 import { entryReply } from './get-and-list.js'
 import { readEntry } from './guaranteed-update.js'
-import type { Registry } from './registry.js'
+import type { Registry } from './handler-dependencies.js'
 import { notifyTxnRejected, shrinkIfTooLarge, writeObject } from './store-write.js'
 
 /** The number of attempts to generate a name that is not taken, as upstream. */

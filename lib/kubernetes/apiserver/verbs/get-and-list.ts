@@ -8,9 +8,9 @@ import type { HttpReply, ResourceCall } from '../request/resource-call.js'
 import { ResponseSerializer } from '../request/serializer.js'
 import { keyOf } from '../resources/catalogue.js'
 import type { CacheEntry } from '../storage/watch-cache/entry.js'
+import type { Registry } from './handler-dependencies.js'
 import { parseListOptions } from './list-options.js'
 import { type ListPage, readPage } from './list-pagination.js'
-import type { Registry } from './registry.js'
 import { awaitRevision } from './resource-version.js'
 
 export function* get(registry: Registry, call: ResourceCall): Flow<HttpReply> {

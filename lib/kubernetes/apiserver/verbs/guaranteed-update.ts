@@ -13,7 +13,7 @@ import { keyOf } from '../resources/catalogue.js'
 import type { DeletionDecision } from '../resources/deletion-rules.js'
 import { formatStoreFailure } from '../storage/store-client.js'
 import type { CacheEntry } from '../storage/watch-cache/entry.js'
-import type { Registry } from './registry.js'
+import type { Registry } from './handler-dependencies.js'
 import { notifyTxnRejected, shrinkIfTooLarge, writeObject } from './store-write.js'
 
 const attemptsMax = 32

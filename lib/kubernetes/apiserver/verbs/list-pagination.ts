@@ -14,10 +14,10 @@ import type { ResponseSerializer } from '../request/serializer.js'
 import type { CacheEntry } from '../storage/watch-cache/entry.js'
 import { prefixEnd } from '../storage/watch-cache/watch-cache.js'
 import { encodeContinueToken, parseContinueToken } from './continue-token.js'
+import type { Registry } from './handler-dependencies.js'
 import type { ListOptions } from './list-options.js'
-import type { Registry } from './registry.js'
 import { awaitRevision, parseRevision } from './resource-version.js'
-import { isListed, preloadSelectorValues, type Selection, selectionOf, visitSelected } from './selection.js'
+import { isListed, preloadSelectorValues, type Selection, selectionOf, visitSelected } from './selector-matching.js'
 
 const storePageMax = 1000 // The maximum number of keys per store read, when the cache cannot serve the list.
 /** An in-process component receives a page as one message, so its pages end at this size even if the limit has not been reached. */

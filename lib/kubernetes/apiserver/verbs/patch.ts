@@ -4,7 +4,7 @@
 // produces a bad object is an Invalid error.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import {
   type ApiObject,
   applyJsonPatch,
@@ -43,7 +43,7 @@ import {
 import { addWarnings, type HttpReply, type ResourceCall } from '../request/resource-call.js'
 import { entryReply } from './get-and-list.js'
 import { guaranteedUpdate } from './guaranteed-update.js'
-import type { Registry } from './registry.js'
+import type { Registry } from './handler-dependencies.js'
 import { checkNames, decideUpdate } from './update.js'
 
 export const patchTypes = {

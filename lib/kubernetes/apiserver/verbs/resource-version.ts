@@ -3,7 +3,7 @@
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { errors, field } from '../../object/index.js'
-import type { Storage } from '../storage/storage.js'
+import type { Storage } from '../storage/storage-dependencies.js'
 import { formatStoreFailure } from '../storage/store-client.js'
 import { freshTimeoutMs, readTimeoutMsOf } from '../storage/watch-cache/reflector.js'
 

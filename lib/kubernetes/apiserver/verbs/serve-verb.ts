@@ -10,8 +10,8 @@ import { readComponentStatuses } from './component-statuses.js'
 import { create } from './create.js'
 import { remove, removeCollection } from './deletion.js'
 import { get, list } from './get-and-list.js'
+import type { Registry } from './handler-dependencies.js'
 import { patch } from './patch.js'
-import type { Registry } from './registry.js'
 import { update } from './update.js'
 
 export function serveVerb(registry: Registry, call: ResourceCall): Flow<HttpReply> {

@@ -12,10 +12,10 @@ import type { StoreCompare, StoreKeyValue, StoreOp } from '../../../store/storag
 import { leaseKind, nodeKind } from '../../kinds/index.js'
 import { type ApiObject, errors, type StatusError } from '../../object/index.js'
 import type { TxnPart } from '../admission/plugin.js'
-import type { StoredChange } from '../context/history-entry.js'
+import type { StoredChange } from '../context/request-history-entry.js'
 import { isApply } from '../request/content-negotiation.js'
 import type { ResourceCall } from '../request/resource-call.js'
-import type { Storage } from '../storage/storage.js'
+import type { Storage } from '../storage/storage-dependencies.js'
 import { formatStoreFailure } from '../storage/store-client.js'
 
 const decoder = new TextDecoder()

@@ -11,7 +11,7 @@ import { statusReply } from '../request/serializer.js'
 import { keyOf } from '../resources/catalogue.js'
 import { formatStoreFailure } from '../storage/store-client.js'
 import { freshTimeoutMs } from '../storage/watch-cache/reflector.js'
-import type { Registry } from './registry.js'
+import type { Registry } from './handler-dependencies.js'
 import { writeObject } from './store-write.js'
 
 const verb = 'unsafe-delete-ignore-read-errors'

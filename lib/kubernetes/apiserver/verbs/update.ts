@@ -22,7 +22,7 @@ import {
   shallowCopy,
   withSpellingOf
 } from '../../object/index.js'
-import { dedupOwnerReferences } from '../admission/metadata.js'
+import { dedupOwnerReferences } from '../admission/metadata-repair.js'
 import type { Admission } from '../admission/plugin.js'
 import { trackFieldsOnCreate, trackFieldsOnUpdate } from '../apply/field-ownership.js'
 import { decide, denialOf } from '../authorization/authorizer.js'
@@ -32,7 +32,7 @@ import { keyOf } from '../resources/catalogue.js'
 import { checkNamespace, createObject } from './create.js'
 import { entryReply } from './get-and-list.js'
 import { type CurrentObject, guaranteedUpdate, type UpdateDecision } from './guaranteed-update.js'
-import type { Registry } from './registry.js'
+import type { Registry } from './handler-dependencies.js'
 
 export function* update(registry: Registry, call: ResourceCall): Flow<HttpReply> {
   const { resource, query } = call

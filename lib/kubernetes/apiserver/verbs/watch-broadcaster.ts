@@ -4,13 +4,13 @@
 import { reject, type Sink } from '../../../runtime/actor/index.js'
 import { addToMultimap, concatBytes } from '../../../runtime/std/index.js'
 import { exactField } from '../../object/index.js'
-import type { WatchDescription } from '../context/context.js'
+import type { WatchDescription } from '../context/actor-protocol.js'
 import type { ResponseSerializer } from '../request/serializer.js'
 import type { WatchEventType } from '../request/watch-event-json.js'
 import type { Resource } from '../resources/catalogue.js'
 import type { CacheEntry } from '../storage/watch-cache/entry.js'
 import type { CacheEvent, Cacher } from '../storage/watch-cache/watch-cache.js'
-import { indexedFields, isSelected, type Selection } from './selection.js'
+import { indexedFields, isSelected, type Selection } from './selector-matching.js'
 
 export interface WatchOutput {
   /** Writes the same bytes to each of the HTTP streams. */

@@ -14,13 +14,13 @@ import { ResponseSerializer } from '../request/serializer.js'
 import type { CacheEntry } from '../storage/watch-cache/entry.js'
 import { freshTimeoutMs } from '../storage/watch-cache/reflector.js'
 import { entriesOfEvents } from './converted-watches.js'
+import type { Registry } from './handler-dependencies.js'
 import { parseListOptions } from './list-options.js'
 import { checkReadable } from './list-pagination.js'
-import { OpenWatch, type OpenWatches, type WatchChannel } from './open-watch.js'
-import type { Registry } from './registry.js'
 import { awaitRevision, parseRevision } from './resource-version.js'
-import { preloadSelectorValues, type Selection, selectionOf, visitSelected } from './selection.js'
+import { preloadSelectorValues, type Selection, selectionOf, visitSelected } from './selector-matching.js'
 import { type WatchBroadcaster, WatcherGroup } from './watch-broadcaster.js'
+import { OpenWatch, type OpenWatches, type WatchChannel } from './watch-handle.js'
 
 /**
  * The default of upstream's --min-request-timeout. A watch without its own timeout ends at a random time between this

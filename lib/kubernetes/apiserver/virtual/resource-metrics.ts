@@ -10,7 +10,7 @@ import type { Node, Pod } from '../../kinds/index.js'
 import { type ApiObject, errors, formatTime, matchesLabels, parseLabelSelector } from '../../object/index.js'
 import type { Query, ResourceRequest } from '../request/request-info.js'
 import { entriesOf } from '../storage/cache-lookup.js'
-import type { CacheReader } from '../storage/storage.js'
+import type { CacheReader } from '../storage/storage-dependencies.js'
 import { type ScrapeContext, scrapeExternalNodes, type UsageAmounts, type UsageSample } from './external-node-usage.js'
 
 const usageTimeoutMs = 5_000

@@ -2,7 +2,7 @@
 // GET returns data that another component holds. To add a virtual resource, add an entry to `virtualResources`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { kabukiGroup, kabukiGroupVersion, kabukiResourceNames } from '../../names/index.js'
 import { errors } from '../../object/index.js'
 import type { RequestAuthenticator } from '../authentication/request-authenticator.js'

@@ -1,7 +1,7 @@
 // Declares the variables, and their types, that are available to the CEL expressions of webhooks and admission policies
 // (apiserver, pkg/admission/plugin/cel/compile.go).
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import type { MessageTypeLookup, VariableTypes } from '../checking/checker.js'
 import { formatType, listOf, mapOf, type Type, types } from '../checking/typing.js'
 import { type CompiledExpression, compileExpression } from '../compile.js'

@@ -3,11 +3,11 @@
 //
 // Evaluation always terminates. All expressions share one cost budget, and exceeding it throws `BudgetExceeded`.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import type { CompiledExpression } from '../compile.js'
+import { evaluationCostMax } from '../cost-limits.js'
 import type { Authorizer } from '../library/authorization.js'
-import { evaluationCostMax } from '../limits.js'
-import { untypedJsonToValue } from '../schema/untyped.js'
+import { untypedJsonToValue } from '../schema/schemaless-json-to-value.js'
 import { CostExceeded, CostMeter } from '../values/cost-meter.js'
 import { ErrorValue, StructValue, type Value } from '../values/value.js'
 import type { AdmissionEnvironment } from './environment.js'

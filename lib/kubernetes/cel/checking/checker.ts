@@ -2,7 +2,7 @@
 // messages match cel-go's (checker/checker.go). It continues after an error, so that the author sees all errors at
 // once.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { findOverloads, type Overload, typesByName } from '../library/index.js'
 import {
   accumulatorName,

@@ -13,8 +13,8 @@ import {
   type MapLiteral,
   type Select
 } from '../syntax/expression.js'
+import { type CostEstimate, costRuleOf, sizeOf } from './function-costs.js'
 import { add, exactly, multiply, type Range, unbounded, unboundedRange, union } from './range.js'
-import { type CostEstimate, costRuleOf, sizeOf } from './rules.js'
 
 /** A variable name, followed by field names and the segments `@items`, `@keys` or `@values`. */
 export type SchemaPath = readonly string[]

@@ -5,7 +5,7 @@
 
 import type { CheckedExpression } from '../checking/checker.js'
 import { listCost, mapCost, messageCost } from '../cost/estimator.js'
-import { costRuleOf } from '../cost/rules.js'
+import { costRuleOf } from '../cost/function-costs.js'
 import type { Overload } from '../library/index.js'
 import { noSuchKey } from '../library/operators.js'
 import {
@@ -20,7 +20,7 @@ import {
   type Select
 } from '../syntax/expression.js'
 import type { CostMeter } from '../values/cost-meter.js'
-import { MessageValue } from '../values/message.js'
+import { MessageValue } from '../values/object-literal.js'
 import { matchesType } from '../values/runtime-typing.js'
 import {
   ErrorValue,

@@ -2,7 +2,7 @@
 // authorizer, and an expression cannot run checks without one.
 
 import { ErrorValue, OpaqueValue, StructValue, type Value } from '../values/value.js'
-import { type FunctionLibrary, typesByName } from './signature.js'
+import { type FunctionLibrary, typesByName } from './function-signature-parser.js'
 
 export interface AccessCheckRequest {
   /**

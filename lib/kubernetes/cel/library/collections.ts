@@ -15,8 +15,8 @@ import {
   Uint,
   type Value
 } from '../values/value.js'
+import type { FunctionImplementation, FunctionLibrary } from './function-signature-parser.js'
 import { contains, operatorsLibrary } from './operators.js'
-import type { FunctionImplementation, FunctionLibrary } from './signature.js'
 
 export const comparableTypes = ['int', 'uint', 'double', 'bool', 'duration', 'timestamp', 'string', 'bytes']
 

@@ -3,9 +3,9 @@
 import { parseGoDuration } from '../../../runtime/std/index.js'
 import { typeOf } from '../values/runtime-typing.js'
 import { type Duration, ErrorValue, type Timestamp, TypeValue, Uint, type Value } from '../values/value.js'
-import { formatDouble, parseDouble, parseInteger } from './numbers.js'
+import type { FunctionLibrary } from './function-signature-parser.js'
+import { formatDouble, parseDouble, parseInteger } from './go-number-format.js'
 import { checkedDuration, checkedInt, checkedTimestamp, checkedUint } from './operators.js'
-import type { FunctionLibrary } from './signature.js'
 import { formatDuration, formatTimestamp, nanosPerSecond, parseTimestamp } from './time-format.js'
 
 const identity = <T extends Value>(value: T): T => value

@@ -1,9 +1,10 @@
 // The registry of all functions that a CEL expression may call (apiserver, pkg/cel/environment/base.go).
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { authorizationLibrary } from './authorization.js'
 import { collectionsLibrary } from './collections.js'
 import { conversionsLibrary } from './conversions.js'
+import { type FunctionLibrary, type Overload, parseSignature } from './function-signature-parser.js'
 import { ipCidrLibrary } from './ip-cidr.js'
 import { jsonPatchLibrary } from './json-patch.js'
 import { listsLibrary } from './lists.js'
@@ -13,7 +14,6 @@ import { optionalsLibrary } from './optionals.js'
 import { quantitiesLibrary } from './quantities.js'
 import { regexLibrary } from './regex.js'
 import { semverLibrary } from './semver.js'
-import { type FunctionLibrary, type Overload, parseSignature } from './signature.js'
 import { stringsLibrary } from './strings.js'
 import { timeLibrary } from './time-accessors.js'
 import { urlLibrary } from './urls.js'
@@ -50,5 +50,5 @@ export function findOverloads(name: string, gates?: Gates): readonly Overload[] 
   return overloads
 }
 
-export type { Overload } from './signature.js'
-export { typesByName } from './signature.js'
+export type { Overload } from './function-signature-parser.js'
+export { typesByName } from './function-signature-parser.js'

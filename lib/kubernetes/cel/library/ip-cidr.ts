@@ -3,7 +3,7 @@
 
 import { formatIp, type Ip, type IpRange, ipScopeOf, isInRange, isIpv4, parseIp, parseIpRange } from '../../../runtime/std/index.js'
 import { ErrorValue, OpaqueValue, type Value } from '../values/value.js'
-import { type FunctionLibrary, typesByName } from './signature.js'
+import { type FunctionLibrary, typesByName } from './function-signature-parser.js'
 
 export class IpValue extends OpaqueValue {
   readonly type = typesByName.IP as (typeof typesByName)[string]

@@ -5,7 +5,7 @@ import type { CostMeter } from '../values/cost-meter.js'
 import { typeOf } from '../values/runtime-typing.js'
 import { ErrorValue, List, type Value } from '../values/value.js'
 import { comparableTypes, overloadsForTypes } from './collections.js'
-import type { FunctionLibrary } from './signature.js'
+import type { FunctionLibrary } from './function-signature-parser.js'
 
 const rangeItemsMax = 1_000_000
 

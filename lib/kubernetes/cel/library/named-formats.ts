@@ -13,7 +13,7 @@ import {
 } from '../../object/index.js'
 import type { CostMeter } from '../values/cost-meter.js'
 import { emptyOptional, List, OpaqueValue, Optional } from '../values/value.js'
-import { type FunctionLibrary, typesByName } from './signature.js'
+import { type FunctionLibrary, typesByName } from './function-signature-parser.js'
 import { parseUrl } from './urls.js'
 
 export class NamedFormat extends OpaqueValue {

@@ -17,7 +17,7 @@ import {
   Uint,
   type Value
 } from '../values/value.js'
-import type { FunctionImplementation, FunctionLibrary } from './signature.js'
+import type { FunctionImplementation, FunctionLibrary } from './function-signature-parser.js'
 
 const intMin = -(2n ** 63n)
 const intMax = 2n ** 63n - 1n

@@ -2,7 +2,7 @@
 // the interpreter implements them itself.
 
 import { Duration, ErrorValue, emptyOptional, List, MapValue, noOverload, Optional, Timestamp, Uint, type Value } from '../values/value.js'
-import type { FunctionLibrary } from './signature.js'
+import type { FunctionLibrary } from './function-signature-parser.js'
 
 /** Go's zero time, which is the first second of year 1. */
 const zeroTimeNanos = -62_135_596_800_000_000_000n

@@ -2,7 +2,7 @@
 
 import { addQuantities, compareQuantities, parseQuantity, type Quantity, subtractQuantities } from '../../object/index.js'
 import { ErrorValue, OpaqueValue, type Value } from '../values/value.js'
-import { type FunctionLibrary, typesByName } from './signature.js'
+import { type FunctionLibrary, typesByName } from './function-signature-parser.js'
 
 const nanosPerUnit = 1_000_000_000n
 const intMax = 2n ** 63n - 1n

@@ -6,8 +6,8 @@
 
 import type { CostMeter } from '../values/cost-meter.js'
 import { ErrorValue, List, type Value } from '../values/value.js'
+import type { FunctionLibrary } from './function-signature-parser.js'
 import { RegexCache, type RegexOrError } from './regex-cache.js'
-import type { FunctionLibrary } from './signature.js'
 
 /** Patterns written in rules are cached by their text. The cache is cleared when it reaches this size. */
 const literalPatternsMax = 5000

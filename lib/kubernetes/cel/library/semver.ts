@@ -1,7 +1,7 @@
 // The CEL functions that parse and compare semantic versions (apiserver, pkg/cel/library/semverlib.go).
 
 import { ErrorValue, OpaqueValue, type Value } from '../values/value.js'
-import { type FunctionLibrary, typesByName } from './signature.js'
+import { type FunctionLibrary, typesByName } from './function-signature-parser.js'
 
 const intMax = 2n ** 63n - 1n
 

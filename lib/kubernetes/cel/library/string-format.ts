@@ -5,7 +5,7 @@ import { formatType } from '../checking/typing.js'
 import type { CostMeter } from '../values/cost-meter.js'
 import { typeOf } from '../values/runtime-typing.js'
 import { Duration, ErrorValue, List, MapValue, Timestamp, TypeValue, Uint, type Value } from '../values/value.js'
-import { formatDouble, formatFixed, fractionDigitsMax } from './numbers.js'
+import { formatDouble, formatFixed, fractionDigitsMax } from './go-number-format.js'
 import { formatDuration, formatTimestamp } from './time-format.js'
 
 const precisionDefault = 6

@@ -3,7 +3,7 @@
 
 import type { CostMeter } from '../values/cost-meter.js'
 import { ErrorValue, List, type Value } from '../values/value.js'
-import type { FunctionLibrary } from './signature.js'
+import type { FunctionLibrary } from './function-signature-parser.js'
 import { formatString } from './string-format.js'
 
 const outOfRange = (at: bigint): ErrorValue => new ErrorValue(`index out of range: ${at}`)

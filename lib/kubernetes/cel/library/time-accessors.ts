@@ -2,7 +2,7 @@
 
 import { checkZoneName, formatTime, parseTime, zoneOffsetMinutes } from '../../object/index.js'
 import { type Duration, ErrorValue, type Timestamp, type Value } from '../values/value.js'
-import type { FunctionLibrary } from './signature.js'
+import type { FunctionLibrary } from './function-signature-parser.js'
 import { splitNanos } from './time-format.js'
 
 const dayMs = 86_400_000

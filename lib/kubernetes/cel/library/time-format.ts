@@ -2,7 +2,7 @@
 
 import { formatTime, parseTime } from '../../object/index.js'
 import { type Duration, Timestamp } from '../values/value.js'
-import { formatDecimal } from './numbers.js'
+import { formatDecimal } from './go-number-format.js'
 
 export const nanosPerSecond = 1_000_000_000n
 const nanosPerMs = 1_000_000n

@@ -2,7 +2,7 @@
 
 import { addToMultimap, percentDecode, percentEncode } from '../../../runtime/std/index.js'
 import { ErrorValue, List, type MapEntry, type MapKey, MapValue, OpaqueValue, type Value } from '../values/value.js'
-import { type FunctionLibrary, typesByName } from './signature.js'
+import { type FunctionLibrary, typesByName } from './function-signature-parser.js'
 
 interface UrlComponents {
   readonly scheme: string

@@ -1,7 +1,7 @@
 // Macros are calls that are expanded before type checking. The expansion determines a macro's cost, so it is the same
 // as upstream's (cel-go: parser/macro.go, cel/library.go, ext/comprehensions.go).
 
-import type { Feature } from '../../gates/index.js'
+import type { Feature } from '../../feature-gates/index.js'
 import { accumulatorName, type Binding, type Comprehension, type Expression, type Identifier } from './expression.js'
 import { CelSyntaxError } from './source-errors.js'
 

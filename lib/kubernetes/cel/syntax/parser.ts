@@ -1,7 +1,7 @@
 // A recursive-descent parser for CEL. It stops at the first syntax error, and reproduces the message of upstream's
 // parser where possible.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { Uint } from '../values/value.js'
 import type { Call, Expression, Literal } from './expression.js'
 import { decodeBytesLiteral, decodeStringLiteral, type Token, tokenize } from './lexer.js'

@@ -6,7 +6,7 @@
 //
 // Both counters have a limit. Neither measures time, so an expression is aborted at the same point on every machine.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 
 /** The units of work that are allowed per unit of the cost limit. */
 const workPerCost = 20

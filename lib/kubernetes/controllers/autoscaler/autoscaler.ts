@@ -17,7 +17,7 @@ import {
   semanticEqual,
   setCondition
 } from '../../object/index.js'
-import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
+import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { formatMetricFailure, metricFailureReason } from './metric-messages.js'
 import { computeReplicasForMetric, type MetricContext } from './metrics.js'
 import { MetricError, type Tolerance } from './replica-calculator.js'

@@ -5,10 +5,10 @@
 // the current replica count.
 
 import { getOwn } from '../../../runtime/std/index.js'
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { findCondition, isBeingDeleted, milliValue, parseTime, quantity } from '../../object/index.js'
-import { isPodReady } from '../pods/pod-state.js'
+import { isPodReady } from '../pods/pod-status-predicates.js'
 
 export interface MetricSample {
   readonly milli: number

@@ -6,7 +6,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { ConfigMap, Secret } from '../../kinds/index.js'
 import { objectKey, sameMap } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
 import {
   bootstrapTokenNamespace,
   bootstrapTokenType,

@@ -2,7 +2,7 @@
 
 import { resources } from '../../client/index.js'
 import { objectKey } from '../../object/index.js'
-import { type ControllerDefinition, doneOrRetry } from '../controller.js'
+import { type ControllerDefinition, doneOrRetry } from '../controller-framework.js'
 import { bootstrapTokenNamespace, bootstrapTokenType, isBootstrapToken, tokenExpiresAtMs } from './bootstrap-token.js'
 
 export const tokenCleaner: ControllerDefinition = {

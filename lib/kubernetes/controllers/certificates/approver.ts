@@ -6,8 +6,8 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import { type CertificateSigningRequest, parseCertificateRequest } from '../../kinds/index.js'
 import { formatTime } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry } from '../controller.js'
-import { validateSigningRequest } from './signers.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry } from '../controller-framework.js'
+import { validateSigningRequest } from './built-in-signer-rules.js'
 
 const kubeletSigner = 'kubernetes.io/kube-apiserver-client-kubelet'
 

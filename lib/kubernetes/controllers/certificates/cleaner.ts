@@ -4,7 +4,7 @@
 import { resources } from '../../client/index.js'
 import type { CertificateSigningRequest } from '../../kinds/index.js'
 import { isBeingDeleted, objectKey, parseTime } from '../../object/index.js'
-import { type ControllerDefinition, doneOrRetry } from '../controller.js'
+import { type ControllerDefinition, doneOrRetry } from '../controller-framework.js'
 
 const decidedRetentionMs = 3_600_000 // Applies to requests that were issued, were denied or failed.
 const pendingRetentionMs = 86_400_000

@@ -6,8 +6,8 @@ import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { CertificateSigningRequest } from '../../kinds/index.js'
 import { type Condition, formatTime, isBeingDeleted } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
-import { validateSigningRequest } from './signers.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
+import { validateSigningRequest } from './built-in-signer-rules.js'
 
 const timeoutMs = 30_000
 const durationSecondsMax = 365 * 86_400 // Upstream's default for `--cluster-signing-duration`.

@@ -6,7 +6,7 @@ import { formatPem, hexOf, readPem, sha256 } from '../../../runtime/std/index.js
 import { resources } from '../../client/index.js'
 import { parseCertificate } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
-import { type ControllerDefinition, doneOrRetry } from '../controller.js'
+import { type ControllerDefinition, doneOrRetry } from '../controller-framework.js'
 
 const signerName = 'kubernetes.io/kube-apiserver-serving'
 const digestBytes = 12

@@ -11,9 +11,15 @@ import { type EventRecorder, resources } from '../../client/index.js'
 import type { Node } from '../../kinds/index.js'
 import { providedNodeIpAnnotation } from '../../names/index.js'
 import { findCondition, isBeingDeleted, setCondition } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ObjectReconciler, type ReconcileResult } from '../controller.js'
+import {
+  type ControllerDefinition,
+  type ControllerScope,
+  doneOrRetry,
+  type ObjectReconciler,
+  type ReconcileResult
+} from '../controller-framework.js'
 import { readyStatus } from '../nodes/node-health.js'
-import { isInitialized, planNodeInitialization, type Taints, withoutShutdownTaint, withShutdownTaint } from './cloud-plan.js'
+import { isInitialized, planNodeInitialization, type Taints, withoutShutdownTaint, withShutdownTaint } from './node-labels-and-taints.js'
 
 /**
  * The protocol of the supervisor that runs a machine's components. A removed machine has no children. In a machine that

@@ -5,7 +5,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { type EventRecorder, indexers, isNamespaceTerminating, referenceOf, resources } from '../../client/index.js'
 import type { CronJob, Job } from '../../kinds/index.js'
 import { controllerOf, formatTime, isControlledBy, type ObjectReference, objectKey, parseTime, semanticEqual } from '../../object/index.js'
-import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
+import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { isJobFinished } from '../job/job-snapshot.js'
 import { buildJob, jobsOverHistoryLimit, planCronJob } from './cron-plan.js'
 

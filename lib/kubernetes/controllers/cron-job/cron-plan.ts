@@ -3,7 +3,7 @@
 
 import { type CronJob, type Job, parseSchedule } from '../../kinds/index.js'
 import { controllerReference, formatTime, parseTime, zoneOffsetMinutes } from '../../object/index.js'
-import { compareText, createdMs } from '../pods/pod-state.js'
+import { compareText, createdMs } from '../pods/pod-status-predicates.js'
 import { nextRunMs } from './next-run.js'
 
 export interface CronPlan {

@@ -5,7 +5,7 @@ import { addToMultimap } from '../../../runtime/std/index.js'
 import type { DaemonSet, DaemonSetStatus, Node, Pod } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
 import { resolveIntOrPercent } from '../deployment/rollout-bounds.js'
-import { byCreation, isPodAvailable, isPodReady, isPodTerminal } from '../pods/pod-state.js'
+import { byCreation, isPodAvailable, isPodReady, isPodTerminal } from '../pods/pod-status-predicates.js'
 import { checkNodeEligibility, hashLabel, isUpdated, targetNodeOf } from './daemon-pod.js'
 
 export interface DaemonSetSnapshot {

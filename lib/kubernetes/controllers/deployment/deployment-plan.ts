@@ -6,7 +6,7 @@
 // is scaled during a rollout, the change is distributed proportionally over its ReplicaSets.
 
 import type { Deployment, ReplicaSet } from '../../kinds/index.js'
-import { byCreation, createdMs } from '../pods/pod-state.js'
+import { byCreation, createdMs } from '../pods/pod-status-predicates.js'
 import { desiredReplicasOf, maxReplicasOf } from './deployment-annotations.js'
 import { resolveRolloutBounds } from './rollout-bounds.js'
 

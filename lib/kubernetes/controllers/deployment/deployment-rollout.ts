@@ -13,11 +13,11 @@ import {
   semanticEqual,
   templatesEqual
 } from '../../object/index.js'
-import type { ControllerScope, ReconcileResult } from '../controller.js'
+import type { ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { planAdoption } from '../pods/adoption.js'
-import { isMarkedEquivalent, markIfLegacyEquivalent } from '../pods/legacy-template.js'
-import { byCreation } from '../pods/pod-state.js'
+import { byCreation } from '../pods/pod-status-predicates.js'
 import { hashLabel, sameTemplate, templateHash, withoutHashLabel } from '../pods/template-hash.js'
+import { isMarkedEquivalent, markIfLegacyEquivalent } from '../pods/template-upgrade-compatibility.js'
 import {
   annotationsOf,
   maxRevision,

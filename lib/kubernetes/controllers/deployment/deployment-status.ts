@@ -1,7 +1,7 @@
 // Pure functions that compute a Deployment's status: the replica counts and the Available, Progressing and
 // ReplicaFailure conditions. Reasons and messages match upstream.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import type { Deployment, DeploymentStatus, ReplicaSet } from '../../kinds/index.js'
 import { type Condition, findCondition, formatTime, parseTime, removeCondition } from '../../object/index.js'
 import { totalAvailable } from './deployment-plan.js'

@@ -4,7 +4,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { type Informer, indexers, resources } from '../../client/index.js'
 import type { Deployment, Pod, ReplicaSet } from '../../kinds/index.js'
 import { controllerOf, isBeingDeleted, matchesLabels, objectKey, selectorOf } from '../../object/index.js'
-import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
+import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { applyAdoptionPlan, planAdoption } from '../pods/adoption.js'
 import { Rollout } from './deployment-rollout.js'
 

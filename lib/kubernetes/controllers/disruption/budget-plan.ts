@@ -4,7 +4,7 @@ import { getOwn } from '../../../runtime/std/index.js'
 import type { Pod, PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../kinds/index.js'
 import { type Condition, findCondition, isBeingDeleted, parseTime, setCondition } from '../../object/index.js'
 import { resolveIntOrPercent } from '../deployment/rollout-bounds.js'
-import { isPodReady, isPodTerminal } from '../pods/pod-state.js'
+import { isPodReady, isPodTerminal } from '../pods/pod-status-predicates.js'
 
 /** If the deletion of an evicted pod has not started within this time, the eviction is assumed to have failed. */
 export const deletionTimeoutMs = 120_000

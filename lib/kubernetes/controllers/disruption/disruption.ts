@@ -15,7 +15,7 @@ import {
   semanticEqual,
   setCondition
 } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
 import { calculateExpectedPodCounts, disruptionTargetStaleAtMs, evaluateBudget, needsScale } from './budget-plan.js'
 
 export const disruptionController: ControllerDefinition = {

@@ -6,7 +6,7 @@ import { type EventRecorder, indexers, resources } from '../../client/index.js'
 import { deleteProtectionFinalizer, type PodClaim, podClaimsOf } from '../../devices/index.js'
 import type { Pod, ResourceClaim } from '../../kinds/index.js'
 import { objectKey } from '../../object/index.js'
-import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
+import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { buildClaimFromTemplate, planForClaim, planForPod } from './claim-plan.js'
 
 export const resourceClaimController: ControllerDefinition = {

@@ -6,7 +6,7 @@ import { resources } from '../../client/index.js'
 import { DevicePools, evictionTimeMs, isReservedFor, podClaimsOf, resolvePodClaim, ruleSelects } from '../../devices/index.js'
 import type { AllocatedDevice, DeviceTaintRule, Pod, ResourceClaim, ResourceSlice } from '../../kinds/index.js'
 import { findCondition, formatTime, objectKey, parseTime } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
 import { buildEvictionCondition, evictionInProgress } from './taint-rule-condition.js'
 
 export const deviceTaintEvictionController: ControllerDefinition = {

@@ -11,7 +11,7 @@
 import { addToMultimap } from '../../../runtime/std/index.js'
 import type { Endpoint, EndpointPort, EndpointSlice, Node, Pod, Service } from '../../kinds/index.js'
 import { isBeingDeleted, semanticEqual } from '../../object/index.js'
-import { compareText, isPodReady, isPodTerminal } from '../pods/pod-state.js'
+import { compareText, isPodReady, isPodTerminal } from '../pods/pod-status-predicates.js'
 import { wantsZoneHints } from './zone-hints.js'
 
 export const serviceNameLabel = 'kubernetes.io/service-name'

@@ -1,7 +1,7 @@
 // Pure functions that build the subsets of a Service's legacy Endpoints object, which group ready and unready addresses by port.
 
 import type { EndpointAddress, EndpointSubset, Pod, Service } from '../../kinds/index.js'
-import { compareText, isPodReady } from '../pods/pod-state.js'
+import { compareText, isPodReady } from '../pods/pod-status-predicates.js'
 import { addressesOf, addressTypesOf, portsOf, shouldPodBeInEndpoints } from './endpoint-plan.js'
 
 export const overCapacityAnnotation = 'endpoints.kubernetes.io/over-capacity'

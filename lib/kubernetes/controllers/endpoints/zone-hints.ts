@@ -5,7 +5,7 @@
 import { getOwn } from '../../../runtime/std/index.js'
 import type { Endpoint, Node } from '../../kinds/index.js'
 import { isConditionTrue, milliValue, quantity } from '../../object/index.js'
-import { compareText } from '../pods/pod-state.js'
+import { compareText } from '../pods/pod-status-predicates.js'
 
 /** The fraction by which an endpoint's traffic may exceed its fair share. */
 const overloadThreshold = 0.2

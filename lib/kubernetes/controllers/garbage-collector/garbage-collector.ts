@@ -15,7 +15,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type EventRecorder, groupResource, type Informer, type ObjectName, type Resource, resources } from '../../client/index.js'
 import { type ApiObject, apiVersionOf, type OwnerReference, semanticEqual } from '../../object/index.js'
-import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
+import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { discover, isCollectable, isNoLongerServed } from '../discovery.js'
 import {
   type CollectorWork,

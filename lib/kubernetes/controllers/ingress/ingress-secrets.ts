@@ -4,7 +4,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Informer, resources } from '../../client/index.js'
 import type { Ingress, Secret } from '../../kinds/index.js'
-import type { ControllerScope } from '../controller.js'
+import type { ControllerScope } from '../controller-framework.js'
 import { authSecretKeyOf } from './ingress-annotations.js'
 
 export class IngressSecrets {

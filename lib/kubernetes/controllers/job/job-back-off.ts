@@ -4,7 +4,7 @@
 
 import type { ContainerStatus, Pod } from '../../kinds/index.js'
 import { findCondition, parseTime } from '../../object/index.js'
-import { createdMs, sidecarStatuses } from '../pods/pod-state.js'
+import { createdMs, sidecarStatuses } from '../pods/pod-status-predicates.js'
 
 export interface BackoffRecord {
   readonly failures: number // The number of failures since the last success.

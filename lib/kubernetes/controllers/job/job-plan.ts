@@ -3,7 +3,7 @@
 
 import type { Job, Pod } from '../../kinds/index.js'
 import { type Condition, findCondition, formatTime, parseTime } from '../../object/index.js'
-import { jobDeletionOrder } from '../pods/pod-state.js'
+import { jobDeletionOrder } from '../pods/pod-status-predicates.js'
 import { indexCount, missingIndexes, unionIndexSets } from './index-set.js'
 import { type BackoffRecord, podFinishTimeMs, remainingBackoffMs } from './job-back-off.js'
 import { matchPodFailurePolicy, matchSuccessPolicy } from './job-policies.js'

@@ -8,7 +8,7 @@
 import { getOwn } from '../../../runtime/std/index.js'
 import type { Job, Pod } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
-import { isPodActive, isPodReady, isPodTerminal } from '../pods/pod-state.js'
+import { isPodActive, isPodReady, isPodTerminal } from '../pods/pod-status-predicates.js'
 import { hasIndex, type IndexSet, indexCount, indexSetOf, parseIndexSet, unionIndexSets } from './index-set.js'
 import { podFinishTimeMs } from './job-back-off.js'
 import { matchPodFailurePolicy } from './job-policies.js'

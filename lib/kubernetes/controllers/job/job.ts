@@ -1,5 +1,5 @@
 // The Job controller runs pods until enough have succeeded or too many have failed. This file makes the API calls. The
-// decisions are in `job-snapshot.ts`, `job-plan.ts` and `job-tracking.ts`.
+// decisions are in `job-snapshot.ts`, `job-plan.ts` and `finished-pod-accounting.ts`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type EventRecorder, indexers, resources } from '../../client/index.js'
@@ -15,11 +15,12 @@ import {
   selectorOf,
   semanticEqual
 } from '../../object/index.js'
-import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
+import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { applyAdoptionPlan, planAdoption } from '../pods/adoption.js'
 import { OwnedPods } from '../pods/owned-pods.js'
 import { PodControl, type PodControlFailure } from '../pods/pod-control.js'
-import { isPodReady } from '../pods/pod-state.js'
+import { isPodReady } from '../pods/pod-status-predicates.js'
+import { countReleasedPods, finishJob, recordFinishedPods } from './finished-pod-accounting.js'
 import { type BackoffRecord, updateBackoffRecord } from './job-back-off.js'
 import { activeDeadlineAtMs, evaluateFinishedCondition, isComplete, jobCondition, planPods } from './job-plan.js'
 import { buildJobPod } from './job-pod.js'
@@ -32,7 +33,6 @@ import {
   trackingFinalizer,
   uidOf
 } from './job-snapshot.js'
-import { countReleasedPods, finishJob, recordFinishedPods } from './job-tracking.js'
 
 export const jobController: ControllerDefinition = {
   name: 'job-controller',

@@ -10,7 +10,7 @@ import { resources } from '../../client/index.js'
 import type { LoadBalancerStatus, Service } from '../../kinds/index.js'
 import { addressIn } from '../../network/index.js'
 import { isBeingDeleted } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
 import { isManagedByApiServer } from '../endpoints/built-in-services.js'
 
 export const serviceController: ControllerDefinition = {

@@ -9,9 +9,9 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiResult, forEachPage, ok, resources } from '../../client/index.js'
 import type { Namespace } from '../../kinds/index.js'
 import { type ApiObject, semanticEqual } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
 import { type DiscoveredResource, discover } from '../discovery.js'
-import { type NamespaceContentReport, namespaceConditions, type RemainingObjects } from './namespace-plan.js'
+import { type NamespaceContentReport, namespaceConditions, type RemainingObjects } from './termination-conditions.js'
 
 export const namespaceController: ControllerDefinition = {
   name: 'namespace-controller',

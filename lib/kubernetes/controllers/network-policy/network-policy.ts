@@ -5,8 +5,8 @@
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
-import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
-import { planNetworkPolicies } from './network-policy-plan.js'
+import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
+import { planNetworkPolicies } from './compile-firewall-rules.js'
 
 export const networkPolicyController: ControllerDefinition = {
   name: 'networkpolicy-controller',

@@ -6,7 +6,7 @@ import { type Informer, resources } from '../../client/index.js'
 import type { Node } from '../../kinds/index.js'
 import { realNodeRange } from '../../network/index.js'
 import { isBeingDeleted } from '../../object/index.js'
-import { type ControllerScope, doneOrRetry } from '../controller.js'
+import { type ControllerScope, doneOrRetry } from '../controller-framework.js'
 
 // As is common with kubeadm, each node gets a /24 from 10.244.0.0/16. For IPv6, each gets a /64 from a /56 that is
 // separate from the range of kabuki's own nodes.

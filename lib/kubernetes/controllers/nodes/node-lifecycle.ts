@@ -9,8 +9,8 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, resources } from '../../client/index.js'
 import type { Node, Pod } from '../../kinds/index.js'
 import { findCondition, formatTime, isBeingDeleted, parseTime, semanticEqual } from '../../object/index.js'
-import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
-import { isPodReady, isPodTerminal } from '../pods/pod-state.js'
+import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
+import { isPodReady, isPodTerminal } from '../pods/pod-status-predicates.js'
 import {
   computeZoneState,
   evictionsPerSecond,

@@ -4,7 +4,7 @@
 
 import { type Informer, resources } from '../../client/index.js'
 import type { Node } from '../../kinds/index.js'
-import { type ControllerScope, doneOrRetry } from '../controller.js'
+import { type ControllerScope, doneOrRetry } from '../controller-framework.js'
 
 export const ttlAnnotation = 'node.alpha.kubernetes.io/ttl'
 

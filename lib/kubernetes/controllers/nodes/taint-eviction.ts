@@ -4,8 +4,8 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { type EventRecorder, type Informer, resources, type WorkQueue } from '../../client/index.js'
 import type { Node, Pod } from '../../kinds/index.js'
 import { isBeingDeleted, objectKey, semanticEqual } from '../../object/index.js'
-import type { ControllerScope, ReconcileResult } from '../controller.js'
-import { markDisruptionTarget } from '../pods/pod-disruption.js'
+import type { ControllerScope, ReconcileResult } from '../controller-framework.js'
+import { markDisruptionTarget } from '../pods/disruption-target-condition.js'
 import { planEviction, type ScheduledEviction } from './eviction-plan.js'
 
 interface PendingEviction extends ScheduledEviction {

@@ -3,7 +3,7 @@
 import type { Node, Pod } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
 import { readyStatus } from '../nodes/node-health.js'
-import { byCreation, isPodTerminal } from '../pods/pod-state.js'
+import { byCreation, isPodTerminal } from '../pods/pod-status-predicates.js'
 
 export interface PodToCollect {
   readonly pod: Pod

@@ -6,9 +6,9 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
-import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
-import { markDisruptionTarget, markPodFailed } from '../pods/pod-disruption.js'
-import { isPodTerminal } from '../pods/pod-state.js'
+import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
+import { markDisruptionTarget, markPodFailed } from '../pods/disruption-target-condition.js'
+import { isPodTerminal } from '../pods/pod-status-predicates.js'
 import { type PodToCollect, planPodGc } from './pod-gc-plan.js'
 
 export const podGcController: ControllerDefinition = {

@@ -5,7 +5,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Resource } from '../../client/index.js'
 import { type ApiObject, controllerOf, isBeingDeleted, type LabelSelector, matchesLabels, selectorOf } from '../../object/index.js'
-import type { ControllerScope } from '../controller.js'
+import type { ControllerScope } from '../controller-framework.js'
 
 export interface AdoptionPlan<T> {
   readonly keep: readonly T[]

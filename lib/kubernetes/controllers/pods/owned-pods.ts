@@ -6,7 +6,7 @@
 import { type Informer, indexers, resources, type WorkQueue } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { type ApiObject, controllerOf, objectKey } from '../../object/index.js'
-import type { ControllerScope } from '../controller.js'
+import type { ControllerScope } from '../controller-framework.js'
 
 export interface OwnedPodsOptions<T extends ApiObject> {
   readonly kind: string // The kind of the owners, such as `ReplicaSet`.

@@ -8,7 +8,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiError, type EventRecorder, isNamespaceTerminating, resources } from '../../client/index.js'
 import type { Pod, PodTemplateSpec } from '../../kinds/index.js'
 import { type ApiObject, controllerReference, type ObjectMeta, objectKey } from '../../object/index.js'
-import type { ControllerScope } from '../controller.js'
+import type { ControllerScope } from '../controller-framework.js'
 
 export interface PodControlFailure {
   readonly reason: 'FailedCreate' | 'FailedDelete'

@@ -6,7 +6,7 @@
 
 import type { Pod, ReplicaSet } from '../../kinds/index.js'
 import { isBeingDeleted, matchesLabels, type Selector, selectorOf, selectorOfMap } from '../../object/index.js'
-import { availableAtMs, isPodActive, isPodReady, isPodTerminal } from '../pods/pod-state.js'
+import { availableAtMs, isPodActive, isPodReady, isPodTerminal } from '../pods/pod-status-predicates.js'
 
 export interface PodCounts {
   readonly replicas: number

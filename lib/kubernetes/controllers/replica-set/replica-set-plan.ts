@@ -3,7 +3,7 @@
 import type { Pod, ReplicaSet, ReplicaSetStatus } from '../../kinds/index.js'
 import { type Condition, matchesLabels, removeCondition, selectorOf } from '../../object/index.js'
 import type { PodControlFailure } from '../pods/pod-control.js'
-import { isPodActive, rankedDeletionOrder } from '../pods/pod-state.js'
+import { isPodActive, rankedDeletionOrder } from '../pods/pod-status-predicates.js'
 import type { PodCounts } from './pod-counter.js'
 
 const burstReplicas = 500 // The maximum number of pods created or deleted in one sync. Upstream has the same limit.

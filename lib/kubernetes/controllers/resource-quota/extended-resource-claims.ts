@@ -6,7 +6,7 @@ import { forEachPage, type Lister, type Resource, resources } from '../../client
 import type { ResourceQuota } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
 import { extendedUsageOf, isExtendedLimit, matchesQuotaScopes, type Usage } from '../../usage/index.js'
-import type { ControllerScope } from '../controller.js'
+import type { ControllerScope } from '../controller-framework.js'
 
 export class ExtendedResourceClaims {
   readonly #scope: ControllerScope

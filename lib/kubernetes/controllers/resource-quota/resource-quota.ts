@@ -10,7 +10,7 @@ import { forEachPage, groupResource, type Resource, resources } from '../../clie
 import type { ResourceQuota } from '../../kinds/index.js'
 import { type ApiObject, addQuantities, canonicalQuantity, formatQuantity, quantity } from '../../object/index.js'
 import { isCountedOnly, kindForQuotaResource, matchesQuotaScopes, type Usage, usageOf } from '../../usage/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
 import { discover, isGroupIncomplete } from '../discovery.js'
 import { ExtendedResourceClaims } from './extended-resource-claims.js'
 

@@ -7,7 +7,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { resourcePath, resources } from '../../client/index.js'
 import type { Secret } from '../../kinds/index.js'
 import { type ApiObject, isBeingDeleted, objectKey } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
 
 const nameAnnotation = 'kubernetes.io/service-account.name'
 const uidAnnotation = 'kubernetes.io/service-account.uid'

@@ -6,7 +6,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiResult, isNamespaceTerminating, resources } from '../../client/index.js'
 import type { Namespace } from '../../kinds/index.js'
 import { semanticEqual } from '../../object/index.js'
-import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
+import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 
 const rootCaConfigMapName = 'kube-root-ca.crt'
 const rootCaKey = 'ca.crt'

@@ -9,7 +9,7 @@ import { resources } from '../../client/index.js'
 import type { ServiceCIDR } from '../../kinds/index.js'
 import { defaultServiceCidrName, serviceRangeFinalizer, serviceRangeReady } from '../../names/index.js'
 import { type ApiObject, type Condition, findCondition, formatTime, isBeingDeleted, parseTime } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
 import { canDeleteServiceCidr } from './service-cidr-plan.js'
 
 export const serviceCidrController: ControllerDefinition = {

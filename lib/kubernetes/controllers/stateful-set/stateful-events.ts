@@ -1,7 +1,7 @@
 // Pure functions that format a StatefulSet's events about its pods and their PersistentVolumeClaims. The messages
 // follow upstream's stateful_pod_control.go.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import type { StatefulSet } from '../../kinds/index.js'
 
 export interface StatefulSetAction {

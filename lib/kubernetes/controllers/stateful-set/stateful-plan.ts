@@ -5,12 +5,12 @@
 // available. They are deleted in reverse order. With the Parallel policy, pods are created and deleted concurrently.
 // With both policies, updates proceed from the highest ordinal down, by default one pod at a time.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import type { ControllerRevision, Pod, StatefulSet, StatefulSetStatus } from '../../kinds/index.js'
 import { type IntOrString, isBeingDeleted } from '../../object/index.js'
 import { resolveIntOrPercent } from '../deployment/rollout-bounds.js'
 import type { NewPod } from '../pods/pod-control.js'
-import { isPodAvailable, isPodReady, isPodTerminal } from '../pods/pod-state.js'
+import { isPodAvailable, isPodReady, isPodTerminal } from '../pods/pod-status-predicates.js'
 import { buildStatefulPod, isInOrdinalRange, ordinalOf, revisionOf, startOrdinalOf, withIdentityAndStorage } from './stateful-pod.js'
 
 export interface StatefulSetSnapshot {

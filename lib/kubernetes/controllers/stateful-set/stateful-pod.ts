@@ -3,8 +3,8 @@
 
 import type { ControllerRevision, PersistentVolumeClaim, Pod, StatefulSet, Volume } from '../../kinds/index.js'
 import { type ApiObject, controllerReference, type OwnerReference, semanticEqual } from '../../object/index.js'
+import { templateOf } from '../pods/controller-revisions.js'
 import { type NewPod, podFromTemplate } from '../pods/pod-control.js'
-import { templateOf } from '../pods/revisions.js'
 
 export const revisionLabel = 'controller-revision-hash'
 const nameLabel = 'statefulset.kubernetes.io/pod-name'

@@ -8,7 +8,7 @@ import { resourcePath } from '../../client/index.js'
 import type { CustomResourceDefinition } from '../../kinds/index.js'
 import { names } from '../../names/index.js'
 import { findCondition, formatTime } from '../../object/index.js'
-import { type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
+import { type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
 
 const migratingConditionType = 'StorageMigrating'
 

@@ -20,7 +20,7 @@ import {
 } from '../../client/index.js'
 import type { StorageVersionMigration as Migration } from '../../kinds/index.js'
 import { type Condition, isConditionTrue, type ObjectMeta, parseTime, setCondition } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
 import { discover, isGroupIncomplete } from '../discovery.js'
 import { updateCrdMigrationStatus } from './crd-status.js'
 

@@ -6,8 +6,8 @@ import { type EventRecorder, indexers, resources } from '../../client/index.js'
 import type { PersistentVolume, Pod, VolumeAttachment } from '../../kinds/index.js'
 import { deepEqual, objectKey } from '../../object/index.js'
 import { claimNamesOf, requiresAttach, uniqueVolumeName } from '../../volumes/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
-import { isPodTerminal } from '../pods/pod-state.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
+import { isPodTerminal } from '../pods/pod-status-predicates.js'
 import { planAttachments } from './attach-plan.js'
 
 export const volumeAttacher: ControllerDefinition = {

@@ -5,7 +5,7 @@ import { type EventRecorder, resources } from '../../client/index.js'
 import type { PersistentVolumeClaim, Pod, Volume } from '../../kinds/index.js'
 import { objectKey } from '../../object/index.js'
 import { claimNameOf, isClaimOwnedBy } from '../../volumes/index.js'
-import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
+import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 
 export const ephemeralVolumeController: ControllerDefinition = {
   name: 'ephemeral-volume-controller',

@@ -7,7 +7,7 @@ import { type EventRecorder, resources } from '../../client/index.js'
 import type { PersistentVolumeClaim } from '../../kinds/index.js'
 import { compareQuantities, quantity } from '../../object/index.js'
 import { volumeAnnotations } from '../../volumes/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
 import { localProvisioners } from './provisioner.js'
 
 export const volumeExpander: ControllerDefinition = {

@@ -7,7 +7,13 @@ import { type Resource, resources } from '../../client/index.js'
 import type { PersistentVolume, PersistentVolumeClaim, VolumeAttributesClass } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
 import { claimNamesOf } from '../../volumes/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ObjectReconciler, type ReconcileResult } from '../controller.js'
+import {
+  type ControllerDefinition,
+  type ControllerScope,
+  doneOrRetry,
+  type ObjectReconciler,
+  type ReconcileResult
+} from '../controller-framework.js'
 
 export const storageProtectionController: ControllerDefinition = {
   name: 'storage-protection-controller',

@@ -12,7 +12,7 @@ import { type EventRecorder, resources } from '../../client/index.js'
 import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '../../kinds/index.js'
 import { isKabukiNodeName } from '../../names/index.js'
 import { claimKeyOf, classNameOf, isDelayedBinding, localVolumesPath, volumeAnnotations } from '../../volumes/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
 
 /**
  * The names of the local provisioner in kind, minikube and Docker Desktop. Manifests written for those tools use these

@@ -6,8 +6,8 @@ import { resources } from '../../client/index.js'
 import type { PersistentVolumeClaim, Pod } from '../../kinds/index.js'
 import { findCondition, isBeingDeleted, objectKey, setCondition } from '../../object/index.js'
 import { claimNameOf, claimNamesOf, isClaimOwnedBy } from '../../volumes/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
-import { isPodTerminal } from '../pods/pod-state.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
+import { isPodTerminal } from '../pods/pod-status-predicates.js'
 
 export const unusedClaimController: ControllerDefinition = {
   name: 'unused-claim-controller',

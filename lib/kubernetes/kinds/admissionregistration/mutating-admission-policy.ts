@@ -2,7 +2,7 @@
 // v1beta1, and only if that is enabled.
 
 import type { AdmissionEnvironment } from '../../cel/index.js'
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import { type ApiObject, column, type FieldError } from '../../object/index.js'
 import { defineKind } from '../define-kind.js'

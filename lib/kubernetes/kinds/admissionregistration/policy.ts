@@ -15,7 +15,7 @@ import {
 import { type KindDefinition, specChanged } from '../define-kind.js'
 import type { FieldValidator } from '../field-validator.js'
 import { checkMatch, checkMatchConditions, defaultMatch, failurePolicies, type MatchCondition, type MatchResources } from './match-rules.js'
-import { staticNameChecks } from './static-names.js'
+import { staticNameChecks } from './reserved-name-suffix.js'
 
 export interface PolicySpec {
   failurePolicy?: string

@@ -1,10 +1,10 @@
 // Defines the ValidatingAdmissionPolicy kind, which validates requests with CEL expressions.
 
 import type { AdmissionEnvironment } from '../../cel/index.js'
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import { type ApiObject, byteLength, type Condition, column, type FieldError, qualifiedNameErrors } from '../../object/index.js'
-import { checkConditions } from '../conditions.js'
+import { checkConditions } from '../condition-validation.js'
 import { defineKind, keepSpecAndMetadata, specAndMetadataFields, statusSubresource } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'

@@ -1,7 +1,7 @@
 // The types, defaults and validation that validating and mutating webhooks share, such as the endpoint, the match rules
 // and the timeout.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import {
   type ApiObject,
   age,
@@ -26,7 +26,7 @@ import {
   matchPolicies,
   type RuleWithOperations
 } from './match-rules.js'
-import { staticNameChecks } from './static-names.js'
+import { staticNameChecks } from './reserved-name-suffix.js'
 
 export interface Webhook {
   admissionReviewVersions?: string[]

@@ -5,12 +5,11 @@
 // setting therefore have paths like `spec.validation` and `spec.subresources`.
 
 import { validateCrdRules as ruleFaults } from '../../cel/index.js'
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { deepEqual, dns1035LabelErrors, dns1123SubdomainErrors, type FieldError, field } from '../../object/index.js'
 import { checkClientConfig, checkReviewVersions } from '../admissionregistration/webhooks.js'
 import { FieldValidator } from '../field-validator.js'
 import { checkImmutable } from '../validation.js'
-import { validateApproval } from './approval.js'
 import {
   type CrdColumn,
   type CrdNames,
@@ -24,6 +23,7 @@ import {
 import { validateKindName } from './custom-resources/list-and-embedded-validation.js'
 import { validateDefaults } from './defaults-validation.js'
 import { type JsonSchema, someSchema } from './json-schema.js'
+import { validateApproval } from './protected-group-approval.js'
 import { isTrivialSchema, normalizeSchema } from './schema-normalization.js'
 import { validateSchemaKeywords } from './schema-validation.js'
 import { validateStructural } from './structural-validation.js'

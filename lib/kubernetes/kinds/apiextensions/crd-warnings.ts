@@ -1,9 +1,9 @@
 // Warns about settings in a CRD's schema that are accepted but ignored or unsupported.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { field } from '../../object/index.js'
 import type { CustomResourceDefinition } from './crd-model.js'
-import { isKnownFormat } from './custom-resources/formats.js'
+import { isKnownFormat } from './custom-resources/string-formats.js'
 import { itemSchemaOf, type JsonSchema, someSchema } from './json-schema.js'
 import { isTrivialSchema } from './schema-normalization.js'
 

@@ -1,7 +1,7 @@
 // Checks that each default value in a CRD schema satisfies the schema of its field (apiextensions-apiserver,
 // pkg/apiserver/schema/defaulting/validation.go).
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { cloneJson, type FieldError, field } from '../../object/index.js'
 import { decodeCustomObject } from './custom-resources/decoding.js'
 import { validateEmbeddedObjects } from './custom-resources/list-and-embedded-validation.js'

@@ -5,7 +5,7 @@
 import { getOwn } from '../../../runtime/std/index.js'
 import { deepEqual, type FieldError, field } from '../../object/index.js'
 import { FieldValidator } from '../field-validator.js'
-import { validatePattern } from './custom-resources/patterns.js'
+import { validatePattern } from './custom-resources/regex-patterns.js'
 import { itemSchemaOf, type JsonSchema, mapValueSchemaOf } from './json-schema.js'
 import { isTrivialSchema } from './schema-normalization.js'
 

@@ -17,7 +17,7 @@ import {
   portNumberErrors,
   validateNames
 } from '../../object/index.js'
-import { conditionStates } from '../conditions.js'
+import { conditionStates } from '../condition-validation.js'
 import { defineKind, keepAllButStatus, keepMetadata, keepStatus, specAndMetadataFields, statusSubresource } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'

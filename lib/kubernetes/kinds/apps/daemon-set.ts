@@ -2,7 +2,7 @@
 //
 // The template generation is a field of upstream's internal type, and clients see it as an annotation.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,

@@ -1,6 +1,6 @@
 // Defines the Deployment kind, which runs a number of identical pods and replaces them gradually when the template changes.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,

@@ -1,6 +1,6 @@
 // Defines the ReplicaSet kind, which keeps a number of identical pods running.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import { type ApiObject, age, type Condition, type FieldError, formatLabelSelector, type LabelSelector } from '../../object/index.js'
 import { defaultPodTemplate } from '../core/pod-defaults.js'

@@ -1,6 +1,6 @@
 // Defines the StatefulSet kind, which runs ordered pods that each have a stable name and their own volumes.
 
-import { defaultGates, type Gates } from '../../gates/index.js'
+import { defaultGates, type Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,

@@ -7,7 +7,6 @@ import { names } from '../../names/index.js'
 import { type ApiObject, replaceMembers, setOwn } from '../../object/index.js'
 import { defineKind, keepAllButStatus, keepStatus, specChanged, statusSubresource } from '../define-kind.js'
 import type { Kind } from '../kind.js'
-import { annotationShapes, parseWithShape } from './annotation-shapes.js'
 import {
   defaultMetrics,
   type HorizontalPodAutoscaler,
@@ -19,6 +18,7 @@ import {
   type ScaleTarget
 } from './horizontal-pod-autoscaler.js'
 import { behaviorToV1, behaviorToV2, metricsToV1, metricsToV2 } from './v1-annotation-conversion.js'
+import { annotationShapes, parseWithShape } from './v1-annotation-validation.js'
 
 export interface HorizontalPodAutoscalerV1 extends ApiObject {
   spec: { maxReplicas: number; minReplicas?: number; scaleTargetRef: ScaleTarget; targetCPUUtilizationPercentage?: number }

@@ -1,7 +1,7 @@
 // Defines the autoscaling/v2 HorizontalPodAutoscaler kind, which sets a workload's replica count based on metrics.
 // Version 1 is served as a view of it.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,

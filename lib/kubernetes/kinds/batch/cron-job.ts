@@ -1,6 +1,6 @@
 // Defines the CronJob kind, which creates Jobs on a schedule.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,
@@ -22,9 +22,9 @@ import { defineKind, specChanged, statusSubresource } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { WarningCollector } from '../warnings.js'
+import { validateSchedule } from './cron-schedule.js'
 import { defaultJobTemplate, type JobSpec, warnOfJobSpec } from './job.js'
 import { checkJobSpec } from './job-spec-validation.js'
-import { validateSchedule } from './schedule.js'
 
 export interface CronJob extends ApiObject {
   spec: CronJobSpec

@@ -4,8 +4,8 @@ import { byteLength, qualifiedNameErrors } from '../../object/index.js'
 import { checkPodTemplate } from '../core/pod-validation.js'
 import type { FieldValidator } from '../field-validator.js'
 import { checkDomainPath } from '../validation.js'
-import { parseIndexes } from './indexes.js'
 import type { JobSpec, PodConditionPattern, PodFailurePolicyRule, SuccessPolicyRule } from './job.js'
+import { parseIndexes } from './job-index-lists.js'
 
 export const indexedMode = 'Indexed'
 const completionModes = ['NonIndexed', indexedMode]

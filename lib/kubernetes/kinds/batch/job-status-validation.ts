@@ -3,11 +3,11 @@
 //
 // A rule is checked only if its fields change, so that a status that predates the rule does not block other updates.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { type FieldError, findCondition, immutableMessage, isConditionTrue, parseTime, semanticEqual } from '../../object/index.js'
 import { FieldValidator } from '../field-validator.js'
-import { commonIndex, parseIndexes } from './indexes.js'
 import type { Job, JobStatus } from './job.js'
+import { commonIndex, parseIndexes } from './job-index-lists.js'
 
 export function validateJobStatus(job: Job, old: Job, gates?: Gates): readonly FieldError[] {
   const validator = new FieldValidator('status', gates)

@@ -1,7 +1,7 @@
 // Defines the Job kind, which runs pods until enough of them have succeeded.
 
 import { getOwn } from '../../../runtime/std/index.js'
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,

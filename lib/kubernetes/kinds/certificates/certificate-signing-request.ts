@@ -1,7 +1,7 @@
 // Defines the CertificateSigningRequest kind. A client requests a certificate, an approver approves the request, and a
 // signer issues the certificate.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,
@@ -14,12 +14,12 @@ import {
   nameColumn,
   semanticEqual
 } from '../../object/index.js'
-import { conditionStates } from '../conditions.js'
+import { conditionStates } from '../condition-validation.js'
 import { defineKind, keepAllButStatus, statusSubresource } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { parseCertificateRequest, pemBlocks } from './pkcs10.js'
-import { checkSignerName } from './signer.js'
+import { checkSignerName } from './signer-validation.js'
 
 export interface CertificateSigningRequest extends ApiObject {
   spec: CertificateSigningRequestSpec

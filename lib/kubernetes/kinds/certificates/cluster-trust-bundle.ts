@@ -7,7 +7,7 @@ import { defineKind } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { validateImmutable } from '../validation.js'
-import { checkSignerName, validateBundleName } from './signer.js'
+import { checkSignerName, validateBundleName } from './signer-validation.js'
 import { parseCertificate } from './x509.js'
 
 export interface ClusterTrustBundle extends ApiObject {

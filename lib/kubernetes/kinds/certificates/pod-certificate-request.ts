@@ -5,7 +5,7 @@
 // signature, the permission to sign, and `validateIssuedCertificate`.
 
 import { type DerValue, decodeBase64, derTags, hexOf, readDer } from '../../../runtime/std/index.js'
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,
@@ -17,13 +17,13 @@ import {
   nameColumn,
   semanticEqual
 } from '../../object/index.js'
-import { checkConditions } from '../conditions.js'
+import { checkConditions } from '../condition-validation.js'
 import { defineKind, keepSpecAndMetadata, specAndMetadataFields, statusSubresource } from '../define-kind.js'
 import { FieldValidator, sortedByKey } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { base64Bytes, validateImmutable } from '../validation.js'
 import { derChildren, requestedKey } from './pkcs10.js'
-import { checkSignerName, checkUserAnnotations, lifetimeSecondsMaxOf, lifetimeSecondsMin } from './signer.js'
+import { checkSignerName, checkUserAnnotations, lifetimeSecondsMaxOf, lifetimeSecondsMin } from './signer-validation.js'
 
 export interface PodCertificateRequest extends ApiObject {
   spec: Spec

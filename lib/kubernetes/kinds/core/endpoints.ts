@@ -1,7 +1,7 @@
 // Defines the Endpoints kind, which lists all addresses of a Service in one object. It is superseded by EndpointSlice.
 
 import { joinHostPort } from '../../../runtime/std/index.js'
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,

@@ -1,6 +1,6 @@
 // Defines the Node kind, which describes a machine that runs pods. Its kubelet and the node lifecycle controller keep it up to date.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,

@@ -6,8 +6,8 @@ import { type FieldValidator, sortedByKey } from '../field-validator.js'
 import type { PersistentVolumeSpec } from './persistent-volume.js'
 import type { NodeSelectorTerm, ResourceList } from './pod-spec.js'
 import { checkAccessModes, volumeModes } from './pod-spec-validation/claims.js'
-import { checkNoBacksteps } from './pod-spec-validation/paths.js'
 import { checkNodeSelector } from './pod-spec-validation/scheduling.js'
+import { checkNoBacksteps } from './pod-spec-validation/volume-paths.js'
 import {
   checkDriverName,
   stringField,

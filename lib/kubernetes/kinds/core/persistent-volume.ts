@@ -1,6 +1,6 @@
 // Defines the PersistentVolume kind, which is storage that outlives pods and can be bound to one claim.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,

@@ -1,6 +1,6 @@
 // Validates the Binding that assigns a pod to a node.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { dns1123SubdomainErrors, type FieldError, type ObjectMeta, validateAnnotations } from '../../object/index.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Binding, Pod } from './pod-spec.js'

@@ -1,6 +1,6 @@
 // Computes the READY, STATUS and RESTARTS columns of `kubectl get pods`, following upstream's `printPod`.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import {
   age,
   ageColumn,

@@ -1,9 +1,9 @@
 // Applies upstream's versioned defaults to a PodSpec (pkg/apis/core/v1/defaults.go), and sets the fields that its
 // conversions always write. The functions modify their argument in place and are idempotent.
 
-import { defaultGates } from '../../gates/index.js'
+import { defaultGates } from '../../feature-gates/index.js'
 import { canonicalQuantity, formatQuantity, isCanonicalQuantity, parseQuantity, roundUpToMilli } from '../../object/index.js'
-import { defaultPodResources } from './pod-resources.js'
+import { defaultPodResources } from './pod-resource-defaults.js'
 import type {
   Container,
   DownwardFile,

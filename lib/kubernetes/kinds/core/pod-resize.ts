@@ -2,12 +2,12 @@
 // (upstream's `podResizeStrategy` and `ValidatePodResize`).
 
 import { getOwn } from '../../../runtime/std/index.js'
-import { defaultGates, type Gates } from '../../gates/index.js'
+import { defaultGates, type Gates } from '../../feature-gates/index.js'
 import { type ApiObject, type FieldError, semanticEqual } from '../../object/index.js'
 import { keepSpecAndMetadata } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { SubresourceStrategy } from '../kind.js'
-import { completePodResources, hasPodResources, qosClassOf } from './pod-resources.js'
+import { completePodResources, hasPodResources, qosClassOf } from './pod-resource-defaults.js'
 import type { Container, Pod, PodSpec, ResourceList, ResourceRequirements } from './pod-spec.js'
 import { mirrorAnnotation } from './pod-spec-validation/annotations.js'
 

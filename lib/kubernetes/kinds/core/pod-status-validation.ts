@@ -1,10 +1,10 @@
 // Validates status updates of a pod, with upstream's error messages (`ValidatePodStatusUpdate` in pkg/apis/core/validation).
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { dns1123SubdomainErrors, type FieldError, qualifiedNameErrors, rangeMessage } from '../../object/index.js'
 import { FieldValidator } from '../field-validator.js'
 import { checkFamilies, checkImmutable, checkIP, int32Max } from '../validation.js'
-import { checkDeviceStatuses } from './pod-device-status.js'
+import { checkDeviceStatuses } from './pod-device-status-validation.js'
 import type { Container, Pod, PodSpec } from './pod-spec.js'
 import type { ContainerStatus, PodStatus } from './pod-status.js'
 import { checkImmutableAnnotations } from './pod-update-validation.js'

@@ -1,7 +1,7 @@
 // Validates pods and pod templates, with upstream's error messages (pkg/apis/core/validation). The individual checks
 // are grouped by topic in `pod-rules`, and `pod-update-validation.ts` validates updates.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import {
   dns1123LabelErrors,
   dns1123SubdomainErrors,

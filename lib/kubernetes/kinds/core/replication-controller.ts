@@ -1,6 +1,6 @@
 // Defines the ReplicationController kind, the predecessor of ReplicaSet, which keeps a number of identical pods running.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,

@@ -1,6 +1,6 @@
 // Validates Services, with upstream's error messages. The checks that depend on the cluster's IP families are in `service-ip-families.ts`.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { dns1123LabelErrors, dns1123SubdomainErrors, type FieldError, qualifiedNameErrors } from '../../object/index.js'
 import { FieldValidator } from '../field-validator.js'
 import { checkCidr, checkIP, checkNonSpecialIP, checkPort, checkPortOrName, isIPv6, protocols } from '../validation.js'

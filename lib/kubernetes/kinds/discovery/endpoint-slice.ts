@@ -1,6 +1,6 @@
 // Defines the EndpointSlice kind, which holds up to 1000 endpoints of a Service.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,

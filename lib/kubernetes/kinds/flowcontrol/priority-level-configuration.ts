@@ -1,7 +1,7 @@
 // Defines the PriorityLevelConfiguration kind, which sets the concurrency of a priority level and whether excess
 // requests are queued or rejected.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, type Condition, column, type FieldError, nameColumn } from '../../object/index.js'
 import { defineKind, keepSpecAndAllMetadata, specAndMetadataFields, specChanged, statusSubresource } from '../define-kind.js'

@@ -1,6 +1,6 @@
 // Validates the spec and status of an Ingress (pkg/apis/networking/validation).
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import {
   dns1035LabelErrors,
   dns1123LabelErrors,

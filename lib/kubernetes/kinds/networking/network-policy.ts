@@ -1,7 +1,7 @@
 // Defines the NetworkPolicy kind, which restricts the traffic to and from a set of pods.
 
 import { isInRange, parseCidr } from '../../../runtime/std/index.js'
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,

@@ -1,6 +1,6 @@
 // Defines the RuntimeClass kind, which specifies a container runtime handler, its resource overhead, and the nodes that support it.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, column, type FieldError, labelName, nameColumn } from '../../object/index.js'
 import type { ResourceList, Toleration } from '../core/pod-spec.js'

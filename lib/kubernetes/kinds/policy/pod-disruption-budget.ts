@@ -12,7 +12,7 @@ import {
   type LabelSelector,
   nameColumn
 } from '../../object/index.js'
-import { checkConditions } from '../conditions.js'
+import { checkConditions } from '../condition-validation.js'
 import { defineKind, keepStatus, specChanged, statusSubresource } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'

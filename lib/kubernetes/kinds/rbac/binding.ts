@@ -1,6 +1,6 @@
 // The types, defaults, validation and table cells that RoleBinding and ClusterRoleBinding share.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import {
   type ApiObject,
   dns1123SubdomainErrors,

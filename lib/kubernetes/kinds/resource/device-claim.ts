@@ -2,7 +2,7 @@
 // constraints across them.
 
 import { compileDeviceSelector } from '../../cel/index.js'
-import { defaultGates } from '../../gates/index.js'
+import { defaultGates } from '../../feature-gates/index.js'
 import {
   byteLength,
   dns1123LabelErrors,
@@ -13,7 +13,7 @@ import {
   qualifiedNameErrors
 } from '../../object/index.js'
 import type { FieldValidator } from '../field-validator.js'
-import { checkDriver, inGoOrder, isDeclarative, usesRevisedStrategies, validateLongName } from './formats.js'
+import { checkDriver, inGoOrder, isDeclarative, usesRevisedStrategies, validateLongName } from './format-validation.js'
 import { checkFullyQualifiedName } from './qualified-name.js'
 
 export interface DeviceClaim {

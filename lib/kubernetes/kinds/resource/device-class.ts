@@ -13,7 +13,7 @@ import {
   type DeviceSelector,
   deviceListItemsMax
 } from './device-claim.js'
-import { isDeclarative, validateLongName } from './formats.js'
+import { isDeclarative, validateLongName } from './format-validation.js'
 
 export interface DeviceClass extends ApiObject {
   spec: { config?: DeviceConfiguration[]; extendedResourceName?: string; selectors?: DeviceSelector[] }

@@ -2,12 +2,12 @@
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, type Condition, column, dns1123LabelErrors, formatTime, nameColumn } from '../../object/index.js'
-import { checkConditions } from '../conditions.js'
+import { checkConditions } from '../condition-validation.js'
 import { defineKind, keepSpecAndMetadata, specAndMetadataFields, specChanged, statusSubresource } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
-import { checkTaint, type DeviceTaint } from './device-features.js'
-import { checkDriver } from './formats.js'
+import { checkTaint, type DeviceTaint } from './device-feature-validation.js'
+import { checkDriver } from './format-validation.js'
 import { checkPoolName } from './pool-name.js'
 
 export interface DeviceTaintRule extends ApiObject {

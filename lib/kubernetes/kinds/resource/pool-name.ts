@@ -2,7 +2,7 @@
 
 import { byteLength, dns1123SubdomainErrors } from '../../object/index.js'
 import type { FieldValidator } from '../field-validator.js'
-import { validateLongName } from './formats.js'
+import { validateLongName } from './format-validation.js'
 
 const poolBytesMax = 253
 

@@ -2,7 +2,7 @@
 
 import { byteLength } from '../../object/index.js'
 import type { FieldValidator } from '../field-validator.js'
-import { checkDriver, driverCharactersMax, isDeclarative, usesRevisedStrategies, validateLongName } from './formats.js'
+import { checkDriver, driverCharactersMax, isDeclarative, usesRevisedStrategies, validateLongName } from './format-validation.js'
 
 const idBytesMax = 32
 const identifier = /^[A-Za-z_][A-Za-z0-9_]*$/

@@ -1,6 +1,6 @@
 // Defines the ResourceClaim kind, which requests devices for pods and records the devices that were allocated.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,
@@ -16,7 +16,7 @@ import {
   nameColumn,
   semanticEqual
 } from '../../object/index.js'
-import { checkConditions } from '../conditions.js'
+import { checkConditions } from '../condition-validation.js'
 import { checkNodeSelector } from '../core/pod-spec-validation/scheduling.js'
 import { defineKind, keepSpecAndMetadata, keepStatus, resetStatus, specAndMetadataFields, statusSubresource } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
@@ -39,8 +39,8 @@ import {
   dropTolerations,
   requestNames
 } from './device-claim.js'
-import { type BindingConditions, checkBindingConditions } from './device-features.js'
-import { checkDriver, checkShareId, inGoOrder, isDeclarative, usesRevisedStrategies } from './formats.js'
+import { type BindingConditions, checkBindingConditions } from './device-feature-validation.js'
+import { checkDriver, checkShareId, inGoOrder, isDeclarative, usesRevisedStrategies } from './format-validation.js'
 import { checkPoolName } from './pool-name.js'
 
 export interface ResourceClaim extends ApiObject {

@@ -29,8 +29,8 @@ import {
   checkTaint,
   type DeviceTaint,
   type RequestPolicy
-} from './device-features.js'
-import { checkDriver, isDeclarative, usesRevisedStrategies } from './formats.js'
+} from './device-feature-validation.js'
+import { checkDriver, isDeclarative, usesRevisedStrategies } from './format-validation.js'
 import { checkPoolName } from './pool-name.js'
 import { checkQualifiedName } from './qualified-name.js'
 

@@ -1,7 +1,7 @@
 // Defines the StorageClass kind, which specifies how volumes are provisioned for the claims that name it.
 
 import { getOwn } from '../../../runtime/std/index.js'
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,
@@ -21,7 +21,7 @@ import { FieldValidator, sortedByKey } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
 import { WarningCollector } from '../warnings.js'
-import { checkParameters, checkProvisioner, sameParameters } from './parameters.js'
+import { checkParameters, checkProvisioner, sameParameters } from './class-parameter-validation.js'
 
 export interface StorageClass extends ApiObject {
   allowedTopologies?: Topology[]

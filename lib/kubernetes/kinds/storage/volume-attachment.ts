@@ -1,6 +1,6 @@
 // Defines the VolumeAttachment kind, which requests that a volume be attached to a node and records the result.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,

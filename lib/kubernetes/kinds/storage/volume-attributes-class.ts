@@ -6,7 +6,7 @@ import { type ApiObject, age, ageColumn, column, nameColumn } from '../../object
 import { defineKind } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
-import { checkParameters, checkProvisioner, sameParameters } from './parameters.js'
+import { checkParameters, checkProvisioner, sameParameters } from './class-parameter-validation.js'
 
 export interface VolumeAttributesClass extends ApiObject {
   driverName: string

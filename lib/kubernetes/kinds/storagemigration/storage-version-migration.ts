@@ -1,7 +1,7 @@
 // Defines the StorageVersionMigration kind, which requests that all objects of a resource be rewritten with the current
 // storage version and encryption key.
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,
@@ -16,7 +16,7 @@ import {
   isConditionTrue,
   nameColumn
 } from '../../object/index.js'
-import { checkConditions } from '../conditions.js'
+import { checkConditions } from '../condition-validation.js'
 import { defineKind, keepSpecAndMetadata, specAndMetadataFields, statusSubresource } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'

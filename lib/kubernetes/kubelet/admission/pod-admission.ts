@@ -6,7 +6,7 @@
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { type ApiClient, type ClientContext, isNotFound, resources } from '../../client/index.js'
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import type { Node, Pod } from '../../kinds/index.js'
 import { type NodeFacts as KnownNode, nodeFactsOf } from '../../scheduler/index.js'
 import type { NodePressure } from '../eviction/node-pressure.js'

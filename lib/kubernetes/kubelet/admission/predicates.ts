@@ -3,7 +3,7 @@
 // (pkg/kubelet/lifecycle/predicate.go).
 
 import { isProvidedByClaim } from '../../devices/index.js'
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import type { Pod } from '../../kinds/index.js'
 import {
   addResources,

@@ -5,19 +5,27 @@ import { getOwn } from '../../../runtime/std/index.js'
 import type { Container, Pod, Volume } from '../../kinds/index.js'
 import { withSecondaryAddress } from '../../network/index.js'
 import { milliValue, quantity, unitValue } from '../../object/index.js'
+import type {
+  ContainerConfig,
+  ExitScript,
+  MinimalContainerConfig,
+  Mount,
+  ProcessVisibility,
+  PulledImage,
+  VolumeFiles
+} from '../container-runtime-interface.js'
 import { containersOf, isSidecar } from '../container-view.js'
 import { expandVariables } from '../inputs/environment.js'
 import { capacityDefault } from '../node/status.js'
 import type { ContainerAllocateResponse } from '../plugins/device-plugins/messages.js'
-import { formatPod, type PodHost } from '../pod-host.js'
-import type { ContainerConfig, ExitScript, MinimalContainerConfig, Mount, ProcessVisibility, PulledImage, VolumeFiles } from '../runtime.js'
+import { formatPod, type PodHost } from '../pod-worker-dependencies.js'
 import { imageFiles } from '../volumes/image-volume.js'
 import { isDataVolume, nodeRootVolume } from '../volumes/volume-files.js'
+import { resourcesOf } from './cgroup-resources.js'
+import { groupsOfImageUser, privilegesOf } from './groups-and-capabilities.js'
 import { hostnameOf, hostsFile } from './hosts-file.js'
 import { oomScore } from './oom-score.js'
-import { groupsOfImageUser, privilegesOf } from './privileges.js'
 import { resolvConf } from './resolv-conf.js'
-import { resourcesOf } from './resources.js'
 import { podIdentity } from './sandbox-config.js'
 
 export interface ContainerConfigRequest {

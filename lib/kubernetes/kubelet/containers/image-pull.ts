@@ -1,11 +1,11 @@
 // Pulls the image of a container or a volume to the node. Failures are reported with upstream's reasons, messages and events.
 
 import type { Flow } from '../../../runtime/actor/index.js'
+import type { PulledImage, PullOptions, PullProgress, PullResult } from '../container-runtime-interface.js'
 import { type BackOffEntry, formatGoDuration, nextBackOffEntry, retryAtMs } from '../crash-back-off.js'
 import { fetchPullSecrets, warnOfMissingPullSecrets } from '../inputs/pull-secrets.js'
 import { injectedFaultNotice } from '../pod-faults.js'
-import { type EventSubject, eventReferenceOf, type PodHost } from '../pod-host.js'
-import type { PulledImage, PullOptions, PullProgress, PullResult } from '../runtime.js'
+import { type EventSubject, eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
 
 /** The back-off state after a failed pull. */
 export interface PullBackOff {

@@ -3,8 +3,8 @@
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { Container, LifecycleHandler, Pod } from '../../kinds/index.js'
-import { eventReferenceOf, type PodHost } from '../pod-host.js'
-import type { ContainerStop } from '../pod-plan.js'
+import type { ContainerStop } from '../pod-sync-plan.js'
+import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
 import { probeOf } from '../probes/probe-state.js'
 import { type HandlerTarget, runHandler } from '../probes/prober.js'
 

@@ -1,14 +1,14 @@
 // The equivalent of upstream's eviction manager. It evicts pods that exceed their limits. When the node is low on a
 // resource, it evicts one pod at a time until enough is free.
 //
-// The memory usage of containers is mostly synthetic (`usage.ts`). A node therefore runs low only if annotations
+// The memory usage of containers is mostly synthetic (`container-resource-usage.ts`). A node therefore runs low only if annotations
 // declare high usage, if pods fill its disk, or if `exhaust` simulates another program on the machine that consumes the
 // remainder.
 
 import { type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
 import type { ClientContext, EventRecorder, NodeUsage } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
-import type { NodeRuntimes } from '../node/runtimes.js'
+import type { NodeRuntimes } from '../node/runtime-selection.js'
 import type { KubeletNodeConfig } from '../node/status.js'
 import type { PodWorker } from '../pods/worker.js'
 import { checkStorageLimits, diskBackedVolumes, limitedVolumes } from './local-storage.js'

@@ -6,7 +6,7 @@
 
 import type { ResourceList } from '../../kinds/index.js'
 import { fromUnits, type Quantity, quantity, unitValue } from '../../object/index.js'
-import { pageBytes } from '../node/usage.js'
+import { pageBytes } from '../node/container-resource-usage.js'
 
 export type StarvedResource = 'memory' | 'disk' | 'pids'
 /** Memory and disk are in bytes, and `pids` is a number of processes. */

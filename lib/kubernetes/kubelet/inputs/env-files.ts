@@ -4,7 +4,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { decodeUtf8 } from '../../../runtime/std/index.js'
 import type { Container, EnvVar, Pod } from '../../kinds/index.js'
-import type { PodHost } from '../pod-host.js'
+import type { PodHost } from '../pod-worker-dependencies.js'
 
 const fileBytesMax = 1 << 20
 

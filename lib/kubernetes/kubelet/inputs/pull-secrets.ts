@@ -4,7 +4,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { decodeBase64, decodeUtf8 } from '../../../runtime/std/index.js'
 import { resources } from '../../client/index.js'
 import type { Pod, Secret } from '../../kinds/index.js'
-import { eventReferenceOf, type PodHost } from '../pod-host.js'
+import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
 import { fetchAll } from './pod-inputs.js'
 
 const dataKeyBySecretType = new Map([

@@ -1,7 +1,7 @@
 // Defines the arguments that describe a kubelet's node, and derives the node's full configuration from them. The functions are pure.
 
 import { familyOf } from '../../../runtime/std/index.js'
-import { type GateConfig, gatesOf } from '../../gates/index.js'
+import { type GateConfig, gatesOf } from '../../feature-gates/index.js'
 import type { ResourceList } from '../../kinds/index.js'
 import { nodeAddressIn } from '../../network/index.js'
 import { capacityDefault, type KubeletNodeConfig } from './status.js'

@@ -4,7 +4,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { isNotFound, resources } from '../../client/index.js'
 import type { Node, NodeStatus } from '../../kinds/index.js'
-import type { NodeHost } from '../pod-host.js'
+import type { NodeHost } from '../pod-worker-dependencies.js'
 
 /** A comma-separated list of additional handlers, for example `kubectl annotate nodes --all kabuki.dev/runtime-handlers=runsc,kata`. */
 export const runtimeHandlersAnnotation = 'kabuki.dev/runtime-handlers'

@@ -4,9 +4,9 @@ import type { Lease, Node, NodeStatus, ResourceList } from '../../kinds/index.js
 import { providedNodeIpAnnotation, uninitializedTaint } from '../../names/index.js'
 import { withSecondaryAddress } from '../../network/index.js'
 import { type Condition, findCondition, formatMicroTime, formatTime } from '../../object/index.js'
+import type { RuntimeStatus } from '../container-runtime-interface.js'
 import type { NodeProblem } from '../eviction/node-pressure.js'
-import type { RuntimeStatus } from '../runtime.js'
-import type { HostMount } from '../runtime-config.js'
+import type { HostMount } from '../sandbox-and-container-config.js'
 import { runtimeHandlerStatuses } from './runtime-handlers.js'
 
 export interface KubeletNodeConfig {

@@ -6,8 +6,8 @@ import { containersOf } from '../container-view.js'
 import type { Evictor } from '../eviction/evictor.js'
 import type { PodWorker } from '../pods/worker.js'
 import type { PodWorkers } from '../pods/workers.js'
-import type { NodeRuntimes } from './runtimes.js'
-import { UsageMeter } from './usage.js'
+import { UsageMeter } from './container-resource-usage.js'
+import type { NodeRuntimes } from './runtime-selection.js'
 
 interface UsageCollectorDependencies {
   readonly ctx: ClientContext

@@ -8,7 +8,7 @@ import type { PluginStatus } from '../node/status.js'
 import { CsiDrivers, type CsiDriversOptions } from './csi/csi-drivers.js'
 import { DevicePlugins, type DevicePluginsOptions } from './device-plugins/device-plugins.js'
 import { DraDrivers, type DraDriversOptions } from './dra/dra-drivers.js'
-import { PodResourcesServer } from './pod-resources.js'
+import { PodResourcesServer } from './pod-resources-api.js'
 import { PluginRegistry } from './registry.js'
 
 const retryMs = 5_000

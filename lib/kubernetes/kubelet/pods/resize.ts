@@ -8,8 +8,8 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import type { Container, Pod, PodSpec, ResourceRequirements } from '../../kinds/index.js'
 import { sameQuantities, sameQuantity } from '../../object/index.js'
 import { containersOf, type PodView } from '../container-view.js'
-import { resourcesOf } from '../containers/resources.js'
-import { eventReferenceOf, type PodHost } from '../pod-host.js'
+import { resourcesOf } from '../containers/cgroup-resources.js'
+import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
 
 type OptionalResources = ResourceRequirements | undefined
 /** There is one entry per container. */

@@ -2,7 +2,7 @@
 // relist shows that containers have changed.
 
 import type { Context, Flow } from '../../../runtime/actor/index.js'
-import type { ContainerRuntime } from '../runtime.js'
+import type { ContainerRuntime } from '../container-runtime-interface.js'
 import type { PodWorkers } from './workers.js'
 
 export class RuntimeMonitor {

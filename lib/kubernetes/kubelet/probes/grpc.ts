@@ -3,9 +3,9 @@
 import type { GrpcHealthResponse } from '../../../io/grpc-health/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
-import { versionOf } from '../../gates/index.js'
+import { versionOf } from '../../feature-gates/index.js'
 import { formatGoDuration } from '../crash-back-off.js'
-import type { PodHost } from '../pod-host.js'
+import type { PodHost } from '../pod-worker-dependencies.js'
 import { type HandlerOutcome, replyGraceMs } from './handler-outcome.js'
 
 export interface GrpcTarget {

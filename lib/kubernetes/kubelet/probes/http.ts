@@ -6,9 +6,9 @@
 import type { FetchResponse } from '../../../io/sockets/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { decodeUtf8, getOwn, percentEncode, setOwn } from '../../../runtime/std/index.js'
-import { defaultVersion, versionOf } from '../../gates/index.js'
+import { defaultVersion, versionOf } from '../../feature-gates/index.js'
 import type { LifecycleHandler } from '../../kinds/index.js'
-import type { PodHost } from '../pod-host.js'
+import type { PodHost } from '../pod-worker-dependencies.js'
 import { formatDialError, type HandlerOutcome, replyGraceMs } from './handler-outcome.js'
 
 export interface ProbeUrl {

@@ -1,8 +1,8 @@
 // The routes that serve the kubelet's list of pods and the logs of their containers.
 
 import { ask, type Flow, type Outcome, type Source } from '../../../runtime/actor/index.js'
-import { findLogSource } from '../containers/log-source.js'
-import type { LogOptions } from '../runtime.js'
+import type { LogOptions } from '../container-runtime-interface.js'
+import { findLogSource } from '../containers/log-instance-selection.js'
 import { findPod } from './exec-attach.js'
 import { errorResponse, type KubeletResponse, type KubeletRoute, type KubeletRouteDeps } from './route.js'
 

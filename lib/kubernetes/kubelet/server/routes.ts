@@ -1,8 +1,8 @@
 // Lists all routes of the kubelet's HTTPS server.
 
+import { checkpoint, configz, probeMetrics } from './config-metrics-checkpoint-routes.js'
 import { attach, exec } from './exec-attach.js'
 import { logs } from './node-logs.js'
-import { checkpoint, configz, probeMetrics } from './node-routes.js'
 import { containerLogs, pods, runningPods } from './pod-routes.js'
 import { portForward } from './port-forward.js'
 import type { KubeletRoute } from './route.js'

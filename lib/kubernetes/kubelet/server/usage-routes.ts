@@ -11,7 +11,7 @@ import {
 } from '../../../runtime/std/index.js'
 import type { ContainerUsage, NodeUsage, PodUsage, ResourceUsage } from '../../client/index.js'
 import { formatTime } from '../../object/index.js'
-import { sumUsage } from '../node/usage.js'
+import { sumUsage } from '../node/container-resource-usage.js'
 import { diskUsage } from './disk-usage.js'
 import type { KubeletResponse, KubeletRoute, KubeletRouteDeps } from './route.js'
 import { collectVolumeUsage, volumeFamilies, volumeSummaryOf } from './volume-usage.js'

@@ -3,7 +3,7 @@
 
 import { resolvePodClaim } from '../../devices/index.js'
 import type { ContainerStatus, Pod, PodStatus } from '../../kinds/index.js'
-import type { NodeHost } from '../pod-host.js'
+import type { NodeHost } from '../pod-worker-dependencies.js'
 
 export function withDeviceHealth({ gates, draDrivers, devicePlugins }: NodeHost, pod: Pod, status: PodStatus): PodStatus {
   if (!draDrivers || !devicePlugins || !status.containerStatuses || !gates.has('ResourceHealthStatus')) return status

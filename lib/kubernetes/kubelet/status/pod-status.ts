@@ -5,12 +5,12 @@
 // other components wrote, such as readiness gates, the scheduler's condition and nominatedNodeName, are preserved.
 
 import { decodeUtf8 } from '../../../runtime/std/index.js'
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { type Container, type ContainerState, type ContainerStatus, mayRestartAll, type Pod, type PodStatus } from '../../kinds/index.js'
 import { withSecondaryAddress } from '../../network/index.js'
 import { type Condition, findCondition, formatTime } from '../../object/index.js'
 import { type ContainerRun, findRestartAllCause, isSidecar, type PodTermination, type PodView, viewOf } from '../container-view.js'
-import { isInitialized } from '../pod-plan.js'
+import { isInitialized } from '../pod-sync-plan.js'
 import { setPodResources } from './pod-resources.js'
 
 export interface PodStatusInput {

@@ -6,7 +6,7 @@
 import { type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { Pod, PodStatus } from '../../kinds/index.js'
-import type { PodHost } from '../pod-host.js'
+import type { PodHost } from '../pod-worker-dependencies.js'
 import { statusPatch } from './patch.js'
 
 const retryMs = 1_000 // This delay is in real time, because it waits for the API server to become reachable.

@@ -5,7 +5,7 @@ import type { PersistentVolume, Pod, Volume } from '../../kinds/index.js'
 import { claimNameOf } from '../../volumes/index.js'
 import type { PodRejection } from '../admission/predicates.js'
 import type { PublishedVolume } from '../plugins/csi/csi-drivers.js'
-import type { PodHost } from '../pod-host.js'
+import type { PodHost } from '../pod-worker-dependencies.js'
 import { type ClaimedVolume, resolveBoundVolume } from './claimed-volume.js'
 import { expandVolume } from './expansion.js'
 

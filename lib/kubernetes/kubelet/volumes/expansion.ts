@@ -6,7 +6,7 @@ import { resources } from '../../client/index.js'
 import type { PersistentVolume, Pod, Volume } from '../../kinds/index.js'
 import { compareQuantities, quantity, unitValue } from '../../object/index.js'
 import { claimNameOf } from '../../volumes/index.js'
-import { eventReferenceOf, type PodHost } from '../pod-host.js'
+import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
 
 const resizeConditions = new Set(['FileSystemResizePending', 'Resizing'])
 

@@ -1,7 +1,7 @@
 // Adds the directories of `--mount` to a pod's hostPath and local volumes. Only real containers can use them.
 
 import { isWithin } from '../../../runtime/std/index.js'
-import type { HostMount, RuntimeCapabilities } from '../runtime.js'
+import type { HostMount, RuntimeCapabilities } from '../container-runtime-interface.js'
 import type { VolumesResult } from './volume-files.js'
 
 export function withHostMounts(

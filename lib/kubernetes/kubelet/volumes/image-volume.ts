@@ -1,7 +1,7 @@
 // Pure functions that expose the files of an image as a pod volume.
 
 import type { Pod } from '../../kinds/index.js'
-import type { PulledImage } from '../runtime.js'
+import type { PulledImage } from '../container-runtime-interface.js'
 import type { FileContents } from './volume-files.js'
 
 /** Returns the image's files as a container of the pod would see them. */

@@ -7,7 +7,7 @@
 import { type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
 import { isNotFound, resources } from '../../client/index.js'
 import type { PersistentVolume } from '../../kinds/index.js'
-import type { PodHost } from '../pod-host.js'
+import type { PodHost } from '../pod-worker-dependencies.js'
 
 type Host = Pick<PodHost, 'ctx' | 'client' | 'runtime'>
 

@@ -10,7 +10,7 @@ import { formatPem, readPem } from '../../../runtime/std/index.js'
 import { BackOff, type Lister, resources } from '../../client/index.js'
 import type { Pod, PodCertificateRequest, ProjectedSource } from '../../kinds/index.js'
 import { field, objectKey, parseTime } from '../../object/index.js'
-import { eventReferenceOf, type PodHost } from '../pod-host.js'
+import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
 import type { Projection } from './volume-files.js'
 
 // The next four intervals match upstream and are in cluster time.

@@ -7,10 +7,10 @@
 
 import type { Json } from '../api-object.js'
 import { writeJson } from '../exact-json.js'
-import { cloneJson, deepEqual, isMap, setOwn } from '../meta.js'
+import { cloneJson, deepEqual, isMap, setOwn } from '../json-values-and-metadata.js'
 import { byteLength } from '../name-validation.js'
 import { checkSizeLimits } from '../size-limits.js'
-import { badRequest } from '../status.js'
+import { badRequest } from '../status-errors.js'
 import {
   type JsonObject,
   PatchError,

@@ -1,7 +1,7 @@
 // The result of a patch is a new object or the error to respond with. The original object is never modified.
 
 import type { Json } from '../api-object.js'
-import { badRequest, requestEntityTooLarge, StatusError, unclassified } from '../status.js'
+import { badRequest, requestEntityTooLarge, StatusError, unclassified } from '../status-errors.js'
 
 export type PatchResult =
   | { readonly ok: true; readonly value: Json }

@@ -7,7 +7,7 @@
 
 import type { Json } from '../api-object.js'
 import { goText, goType } from '../go-format.js'
-import { deepEqual, isMap, setOwn, shallowCopy } from '../meta.js'
+import { deepEqual, isMap, setOwn, shallowCopy } from '../json-values-and-metadata.js'
 import type { Schema, Schemas } from '../schema.js'
 import { type MergeItem, mergeLists, orderList, requireKey, unknownDirective } from './list-merge.js'
 import { type JsonObject, PatchError, type PatchResult, patchDepthMax, toStatusError } from './result.js'

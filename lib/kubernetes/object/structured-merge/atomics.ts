@@ -1,6 +1,6 @@
 // Finds the atomic values of a configuration, which replace the live value as a whole.
 
-import { isMap } from '../meta.js'
+import { isMap } from '../json-values-and-metadata.js'
 import type { Schema, Schemas } from '../schema.js'
 import { fieldSchema, isAssociative, type JsonObject, resolve } from './schema-lookup.js'
 

@@ -4,7 +4,7 @@
 // Structs and maps merge field by field, associative lists merge item by item, and all other values are replaced. A
 // merge never removes anything. The inputs are not modified, and the result shares values with them.
 
-import { isMap, setOwn, shallowCopy } from '../meta.js'
+import { isMap, setOwn, shallowCopy } from '../json-values-and-metadata.js'
 import type { Schema, Schemas } from '../schema.js'
 import { fieldSchema, isAssociative, type JsonObject, resolve, stepOf } from './schema-lookup.js'
 

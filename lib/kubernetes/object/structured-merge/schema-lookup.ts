@@ -4,7 +4,7 @@
 // uses the same rules to derive its merge schema from the OpenAPI document (k8s.io/kube-openapi/pkg/schemaconv).
 
 import { writeJson } from '../exact-json.js'
-import { isMap } from '../meta.js'
+import { isMap } from '../json-values-and-metadata.js'
 import type { Schema, Schemas } from '../schema.js'
 
 export type JsonObject = Record<string, unknown>

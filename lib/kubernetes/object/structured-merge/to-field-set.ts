@@ -4,7 +4,7 @@
 // The set contains leaves, list items and map keys. A struct is not a member itself, so applying `spec.replicas` does
 // not take ownership of `spec`.
 
-import { isMap } from '../meta.js'
+import { isMap } from '../json-values-and-metadata.js'
 import type { Schema, Schemas } from '../schema.js'
 import { type FieldSet, isEmptySet, memberNode } from './field-set.js'
 import { fieldSchema, isAssociative, isDeclared, type JsonObject, resolve, stepOf } from './schema-lookup.js'

@@ -4,7 +4,7 @@
 // messages (typed/validate.go of sigs.k8s.io/structured-merge-diff). Required fields and formats are not checked.
 
 import { goSyntax, goText, goType } from '../go-format.js'
-import { isMap } from '../meta.js'
+import { isMap } from '../json-values-and-metadata.js'
 import type { Schema, Schemas } from '../schema.js'
 import { stepText } from './field-set.js'
 import { fieldSchema, isAssociative, type JsonObject, mapKeysOf, resolve, stepOf, untyped } from './schema-lookup.js'

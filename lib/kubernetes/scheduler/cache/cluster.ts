@@ -6,16 +6,16 @@
 // snapshot, because scheduling is synchronous and needs no separate snapshot.
 
 import { addToMultimap, getOwn } from '../../../runtime/std/index.js'
-import { defaultGates, type Gates } from '../../gates/index.js'
+import { defaultGates, type Gates } from '../../feature-gates/index.js'
 import type { Node } from '../../kinds/index.js'
-import { DeviceCache } from '../dra/devices.js'
+import { DeviceCache } from '../dra/device-cache.js'
 import { emptyNodeFacts, type NodeFacts, NodeInfo, nodeFactsOf } from '../framework/node-info.js'
 import type { Labels, PodInfo } from '../framework/pod-info.js'
-import { StorageCache } from '../volumes/storage.js'
+import { StorageCache } from '../volumes/storage-cache.js'
 import { DisruptionBudgets } from './disruption-budgets.js'
 import { PodAffinities } from './pod-affinities.js'
-import { PodGroups } from './pod-groups.js'
-import { Workloads } from './workloads.js'
+import { PodGroups } from './pods-by-labels.js'
+import { Workloads } from './workload-selectors.js'
 
 export interface Placement {
   pod: PodInfo

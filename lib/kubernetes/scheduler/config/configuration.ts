@@ -4,7 +4,7 @@
 // Every unknown, unsupported or invalid field is reported with its path. If there are no errors, every setting in the
 // file takes effect.
 
-import { defaultGates } from '../../gates/index.js'
+import { defaultGates } from '../../feature-gates/index.js'
 import { ConfigReader } from '../../object/index.js'
 import type { UserPlugin } from '../extenders/user-plugin.js'
 import type { Plugin } from '../framework/plugin.js'

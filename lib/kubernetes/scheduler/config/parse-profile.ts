@@ -2,7 +2,7 @@
 // (`multiPoint`) or at individual ones. The plugin sets are merged by upstream's rules (mergePlugins and
 // expandMultiPointPlugins).
 
-import type { Gates } from '../../gates/index.js'
+import type { Gates } from '../../feature-gates/index.js'
 import { ConfigReader } from '../../object/index.js'
 import type { FilterStart, Plugin } from '../framework/plugin.js'
 import { defaultPlugins } from '../plugins/index.js'

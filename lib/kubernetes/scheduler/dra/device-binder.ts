@@ -8,7 +8,7 @@ import type { DeviceAllocation, Pod, ResourceClaim } from '../../kinds/index.js'
 import { controllerOf, formatTime, objectKey } from '../../object/index.js'
 import type { Cluster } from '../cache/cluster.js'
 import { checkDeviceReadiness } from './binding-conditions.js'
-import type { DeviceCache, DeviceChoice } from './devices.js'
+import type { DeviceCache, DeviceChoice } from './device-cache.js'
 
 const attemptsMax = 5 // Updates are retried, because another client may write to the claim concurrently.
 const pollIntervalMs = 100

@@ -4,7 +4,7 @@
 // to each node, or undefined if it does not apply to the pod (like Skip in upstream's PreFilter and PreScore). It keeps
 // no state between pods.
 
-import type { Feature, Gates } from '../../gates/index.js'
+import type { Feature, Gates } from '../../feature-gates/index.js'
 import type { ConfigReader } from '../../object/index.js'
 import type { Cluster } from '../cache/cluster.js'
 import type { NodeFacts, NodeInfo } from './node-info.js'
@@ -51,7 +51,7 @@ export interface Plugin {
   /** For DynamicResources: how long devices may take to become ready. */
   readonly bindingTimeoutMs?: number
   /**
-   * Set this if the result depends only on the node and on what all pods of a batch share (`batches.ts`). The plugin is then not called
+   * Set this if the result depends only on the node and on what all pods of a batch share (`equivalent-pod-batches.ts`). The plugin is then not called
    * again for an unchanged node, except after a rejection or for a normalized score.
    */
   readonly isLocal?: true

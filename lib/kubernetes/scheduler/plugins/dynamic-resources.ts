@@ -1,7 +1,7 @@
 // The DynamicResources plugin accepts nodes on which the pod's ResourceClaims have devices or can be allocated. If a
 // request lists alternatives, it prefers nodes that can satisfy an earlier one.
 
-import type { DeviceChoice } from '../dra/devices.js'
+import type { DeviceChoice } from '../dra/device-cache.js'
 import type { NodeInfo } from '../framework/node-info.js'
 import { normalizeByMax, type Plugin, PluginError, rejection } from '../framework/plugin.js'
 

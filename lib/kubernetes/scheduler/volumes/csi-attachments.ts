@@ -3,7 +3,7 @@
 import type { CSINode, VolumeAttachment } from '../../kinds/index.js'
 import { classNameOf } from '../../volumes/index.js'
 import type { NodeInfo } from '../framework/node-info.js'
-import type { StorageCache } from './storage.js'
+import type { StorageCache } from './storage-cache.js'
 
 export class CsiAttachments {
   readonly #storage: StorageCache

@@ -5,7 +5,7 @@ import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { type ApiClient, resources } from '../../client/index.js'
 import type { PersistentVolumeClaim } from '../../kinds/index.js'
 import { claimKeyOf, isFullyBound, volumeAnnotations } from '../../volumes/index.js'
-import type { StorageCache, VolumeChoice } from './storage.js'
+import type { StorageCache, VolumeChoice } from './storage-cache.js'
 
 export const bindTimeoutMs = 600_000 // Upstream's bindTimeoutSeconds.
 const pollIntervalMs = 20

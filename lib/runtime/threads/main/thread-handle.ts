@@ -14,9 +14,9 @@ import {
   turnCountSlot
 } from '../control-protocol.js'
 import { linkStateBytes } from '../links/link.js'
-import { withoutPreloads } from '../preloads.js'
 import { createRemoteProxy, expose, withTransferredPort } from '../remote-calls.js'
 import type { HeapLimits } from '../runtime-options.js'
+import { withoutPreloads } from '../strip-preload-options.js'
 import type { WorkerSetup } from '../worker.js'
 
 export interface HostedActor {

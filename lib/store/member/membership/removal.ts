@@ -12,7 +12,7 @@ import type { RaftView } from '../consensus/raft-view.js'
 import type { MemberContext, MemberRef, ReadonlyContext } from '../context.js'
 import type { DiskReserve } from '../disk/disk-reserve.js'
 import type { DurableLog } from '../disk/durable-log.js'
-import { placeMembers } from './placement.js'
+import { placeMembers } from './member-actor-placement.js'
 
 interface Tombstone {
   /**

@@ -9,7 +9,7 @@ import { type WalIdentity, type WalRecovered, WalRecovery, WalWriter } from '../
 import { diskTimeoutMs, type MemberConfig, walOptionsOf } from '../config.js'
 import type { MemberContext } from '../context.js'
 import { DiskReserve } from '../disk/disk-reserve.js'
-import { placeMembers } from '../membership/placement.js'
+import { placeMembers } from '../membership/member-actor-placement.js'
 import { removedReason, tombstoneFileName } from '../membership/removal.js'
 import { isSnapshotError, type SnapshotError, type SnapshotHeader } from '../snapshots/file-format.js'
 import { loadSnapshot, removeSnapshotsBefore } from '../snapshots/file-io.js'

@@ -8,7 +8,7 @@
 import type { Pod, PodDisruptionBudget } from '../../../kubernetes/kinds/index.js'
 import { isConditionTrue, matchesLabels, parseTime, selectorOf } from '../../../kubernetes/object/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
-import type { RunViolation } from '../../run.js'
+import type { RunViolation } from '../../run-options-and-result.js'
 import type { InvariantCheck, ObjectHistory } from './invariant-check.js'
 
 export const disruptionBudgetGuarantee = 'evictions leave as many healthy pods as their budget asks for'

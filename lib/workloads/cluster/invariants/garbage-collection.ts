@@ -1,7 +1,7 @@
 // Checks that the garbage collector never deletes an object whose owner exists.
 
 import type { ApiObject, OwnerReference } from '../../../kubernetes/object/index.js'
-import type { RunViolation } from '../../run.js'
+import type { RunViolation } from '../../run-options-and-result.js'
 import type { InvariantCheck } from './invariant-check.js'
 
 export const liveOwnerGuarantee = 'nothing is deleted whose owner lives'

@@ -1,7 +1,7 @@
 // The cluster guarantees that are checked on the store's history. To add one, write a function in this folder and add one line here.
 
 import { firstViolations } from '../../../checkers/index.js'
-import type { RunViolation } from '../../run.js'
+import type { RunViolation } from '../../run-options-and-result.js'
 import { checkQuotas } from '../policy-objects.js'
 import { checkDisruptionBudgets } from './disruption-budgets.js'
 import { checkGarbageCollection } from './garbage-collection.js'

@@ -1,7 +1,7 @@
 // The type of a cluster guarantee's check: a pure function from the store's changes to violations.
 
-import type { RunViolation } from '../../run.js'
-import type { ClusterHistory } from '../history.js'
+import type { RunViolation } from '../../run-options-and-result.js'
+import type { ClusterHistory } from '../store-change-history.js'
 
 export type ObjectHistory = Pick<ClusterHistory, 'objects'>
 

@@ -2,8 +2,8 @@
 
 import type { Job, Pod } from '../../../kubernetes/kinds/index.js'
 import { controllerOf, findCondition, parseTime } from '../../../kubernetes/object/index.js'
-import type { RunViolation } from '../../run.js'
-import { completions, isComplete } from '../managed/index.js'
+import type { RunViolation } from '../../run-options-and-result.js'
+import { completions, isComplete } from '../managed-kinds/index.js'
 import type { InvariantCheck } from './invariant-check.js'
 
 export const jobCountGuarantee = 'a job counts each pod that succeeded once, and is complete when enough have'

@@ -8,7 +8,7 @@
 
 import type { DaemonSet, Job, Pod, ReplicaSet } from '../../../kubernetes/kinds/index.js'
 import { type ApiObject, controllerOf } from '../../../kubernetes/object/index.js'
-import type { RunViolation } from '../../run.js'
+import type { RunViolation } from '../../run-options-and-result.js'
 import type { ControllerFacts, InvariantCheck, ObjectHistory } from './invariant-check.js'
 
 export const replicaCountGuarantee = 'a replica set never has more pods than were asked for, creations in doubt aside'

@@ -2,7 +2,7 @@
 
 import type { Node, Pod } from '../../../kubernetes/kinds/index.js'
 import { controllerOf } from '../../../kubernetes/object/index.js'
-import type { RunViolation } from '../../run.js'
+import type { RunViolation } from '../../run-options-and-result.js'
 import type { InvariantCheck } from './invariant-check.js'
 
 export const boundOnceGuarantee = 'a pod is bound to one node, once'

@@ -1,7 +1,7 @@
 // Checks that no two Services share a cluster IP.
 
 import type { Service } from '../../../kubernetes/kinds/index.js'
-import type { RunViolation } from '../../run.js'
+import type { RunViolation } from '../../run-options-and-result.js'
 import type { InvariantCheck } from './invariant-check.js'
 
 export const uniqueAddressGuarantee = 'no two services have the same address'

@@ -1,7 +1,7 @@
 // Checks that a volume is bound to one claim, and a claim to one volume, for as long as both exist.
 
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../kubernetes/kinds/index.js'
-import type { RunViolation } from '../../run.js'
+import type { RunViolation } from '../../run-options-and-result.js'
 import type { InvariantCheck } from './invariant-check.js'
 
 export const volumeBindingGuarantee = 'a claim is bound to one volume, and a volume to one claim'

@@ -2,7 +2,7 @@
 
 import type { ClusterUnderTest } from '../cluster-under-test.js'
 import { isWorking } from '../health-checks.js'
-import type { FaultRow } from '../row.js'
+import type { FaultRow } from '../row-runner.js'
 import { components, noTarget, type TargetCases, unstarted } from '../target-cases.js'
 
 const respondsNormally = async (cluster: ClusterUnderTest, name: string): Promise<boolean> =>

@@ -1,7 +1,7 @@
 // Table rows for clock faults.
 
 import type { ClusterUnderTest } from '../cluster-under-test.js'
-import type { FaultRow } from '../row.js'
+import type { FaultRow } from '../row-runner.js'
 import { nodes } from '../target-cases.js'
 
 /** A Lease is renewed every second. */

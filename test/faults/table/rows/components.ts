@@ -2,7 +2,7 @@
 
 import type { ClusterUnderTest } from '../cluster-under-test.js'
 import { isWorking } from '../health-checks.js'
-import type { FaultRow } from '../row.js'
+import type { FaultRow } from '../row-runner.js'
 import { components, dns, namedNodes, neededMembers, nodes, unstarted } from '../target-cases.js'
 
 const addressOf = (victim: string): string =>

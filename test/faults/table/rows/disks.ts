@@ -5,7 +5,7 @@ import type { ClusterStatus } from '../../../../lib/kubernetes/health/index.js'
 import { markFileOf, readMark } from '../../../../lib/runtime/threads/index.js'
 import { type ClusterUnderTest, eventually } from '../cluster-under-test.js'
 import { canWrite } from '../health-checks.js'
-import type { FaultRow } from '../row.js'
+import type { FaultRow } from '../row-runner.js'
 import { members, neededMembers } from '../target-cases.js'
 
 const statusOf = (dataDir: string) =>

@@ -4,7 +4,7 @@ import { callControl, controlSocketPath } from '../../../../lib/io/control/node/
 import type { ClusterStatus } from '../../../../lib/kubernetes/health/index.js'
 import { type ClusterUnderTest, eventually } from '../cluster-under-test.js'
 import { isWorking } from '../health-checks.js'
-import type { FaultRow } from '../row.js'
+import type { FaultRow } from '../row-runner.js'
 import { namedNodes, neededMembers, nodes } from '../target-cases.js'
 
 /** Returns the links on which the host currently duplicates or reorders messages. */

@@ -2,7 +2,7 @@
 
 import type { ClusterUnderTest } from '../cluster-under-test.js'
 import { canRunPodOn } from '../health-checks.js'
-import type { FaultRow } from '../row.js'
+import type { FaultRow } from '../row-runner.js'
 import { nodes } from '../target-cases.js'
 
 const pressureLastsMs = 310_000 // A kubelet reports pressure for five minutes after it has ended.

@@ -2,7 +2,7 @@
 
 import { type ClusterUnderTest, eventually } from '../cluster-under-test.js'
 import { podsPath } from '../health-checks.js'
-import type { FaultRow } from '../row.js'
+import type { FaultRow } from '../row-runner.js'
 import { pods } from '../target-cases.js'
 
 const statusOf = async (cluster: ClusterUnderTest, name: string): Promise<any> =>

@@ -1,7 +1,7 @@
 // Tests which permissions are needed to write each part of a ResourceClaim's status.
 
 import t from 'tap'
-import { deviceStatus } from '../../../../lib/kubernetes/apiserver/admission/plugins/device-status.js'
+import { deviceStatus } from '../../../../lib/kubernetes/apiserver/admission/plugins/device-status-permissions.js'
 import type { AuthorizationAttributes } from '../../../../lib/kubernetes/apiserver/authorization/authorizer.js'
 
 const allocation = { nodeSelector: { nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: ['n'] }] }] } }

@@ -1,7 +1,7 @@
 // Lists writes whose result is easy to get wrong, each with the result that upstream gives.
 // `npm run compare -- --only updates` checks them against upstream.
 
-import { valueAt } from '../../../compare/fields/field.js'
+import { valueAt } from '../../../compare/fields/schema-fields.js'
 import { collectionOf, kindByPlural } from '../../../compare/scenario-context.js'
 import { configMap, deployment, pod, service } from '../samples.js'
 

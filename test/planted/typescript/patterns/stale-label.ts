@@ -1,7 +1,7 @@
 // This operator merges the spec's labels into its ConfigMap, so a label that is removed from the spec stays on the ConfigMap.
 
 import { pathOf, requestJson } from '../api.js'
-import { assertCacheCurrent, ensure, isFixed, type Pattern } from '../operator.js'
+import { assertCacheCurrent, ensure, isFixed, type Pattern } from '../operator-framework.js'
 
 export const pattern: Pattern = {
   owns: ['configmaps'],

@@ -2,7 +2,7 @@
 
 import { expandText, expandWords } from './expansion.js'
 import type { Interpreter } from './interpreter.js'
-import { type Assignment, assignmentOf, type Word } from './syntax.js'
+import { type Assignment, assignmentOf, type Word } from './syntax-tree.js'
 
 interface ArrayElement {
   readonly subscript: string | undefined

@@ -1,11 +1,11 @@
 // Runs compound commands: groups, conditionals, loops and `case` (POSIX, Shell Command Language, 2.9.4).
 
 import { stringOverheadBytes } from '../system/process.js'
-import { evaluateCondition } from './conditions.js'
+import { evaluateCondition } from './conditional-expressions.js'
 import { LoopJump, ScriptError } from './control-flow.js'
 import { expandNumber, expandText, expandToPattern, expandWords } from './expansion.js'
 import type { Interpreter } from './interpreter.js'
-import type { CompoundCommand, FunctionDefinition, StatementList } from './syntax.js'
+import type { CompoundCommand, FunctionDefinition, StatementList } from './syntax-tree.js'
 
 const bytesPerSourceByte = 16 // The memory that is charged for each byte of a function's source.
 

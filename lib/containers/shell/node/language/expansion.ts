@@ -8,7 +8,7 @@ import { ScriptError } from './control-flow.js'
 import type { Interpreter } from './interpreter.js'
 import { expandParameter } from './parameter-expansion.js'
 import { substituteCommand, substituteProcess } from './substitutions.js'
-import type { Word, WordPart } from './syntax.js'
+import type { Word, WordPart } from './syntax-tree.js'
 
 /**
  * A fragment of an expanded word. `expanded` text is subject to field splitting, and `quoted` text is never treated as

@@ -1,12 +1,12 @@
 // The builtins that read input into variables: read, mapfile and getopts.
 
 import { ProgramError } from '../system/errors.js'
-import { type ParsedOptions, parseOptions } from '../system/options.js'
-import { readLine } from '../system/readers.js'
+import { type ParsedOptions, parseOptions } from '../system/getopt-parser.js'
+import { readLine } from '../system/input-readers.js'
 import type { Stream } from '../system/streams.js'
 import { parseVariableRef } from './arithmetic.js'
 import type { Interpreter } from './interpreter.js'
-import { isIdentifier } from './syntax.js'
+import { isIdentifier } from './syntax-tree.js'
 
 /** Marks the following character as backslash-escaped. It is outside the byte range, so it cannot occur in the input. */
 const escapeMarker = '\u0100'

@@ -22,7 +22,7 @@ import {
   ScriptSyntaxError,
   type Statement,
   type StatementList
-} from './syntax.js'
+} from './syntax-tree.js'
 import { Variables } from './variables.js'
 
 const depthMax = 1000 // Nesting limit for functions, `source` and `eval`.

@@ -2,7 +2,7 @@
 
 import { joinLines, shellQuote } from '../system/byte-strings.js'
 import { ProgramError, unsupported } from '../system/errors.js'
-import { parseOptions } from '../system/options.js'
+import { parseOptions } from '../system/getopt-parser.js'
 import { signalName, signalNumber } from '../system/signals.js'
 import type { Interpreter } from './interpreter.js'
 import type { Job } from './jobs.js'

@@ -6,7 +6,7 @@ import { parseVariableRef } from './arithmetic.js'
 import { ScriptError } from './control-flow.js'
 import { expandNumber, expandText, expandToFragments, expandToPattern, type WordFragment } from './expansion.js'
 import type { Interpreter } from './interpreter.js'
-import { isIdentifier, literalOf, type Parameter } from './syntax.js'
+import { isIdentifier, literalOf, type Parameter } from './syntax-tree.js'
 
 interface ResolvedParameter {
   readonly name: string

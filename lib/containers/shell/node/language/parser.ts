@@ -17,7 +17,7 @@ import {
   type StatementList,
   type TestExpression,
   type Word
-} from './syntax.js'
+} from './syntax-tree.js'
 import { WordParser } from './word-parser.js'
 
 const reservedWord = /(?:[a-z]+|[{}!]|\[\[|\]\])(?=[\s;&|<>()]|$)/y

@@ -6,7 +6,7 @@ import type { OpenMode } from '../system/open-files.js'
 import { type Stream, textStream } from '../system/streams.js'
 import { expandText, expandWords } from './expansion.js'
 import type { Interpreter } from './interpreter.js'
-import type { Redirection } from './syntax.js'
+import type { Redirection } from './syntax-tree.js'
 
 const modes: Readonly<Record<string, OpenMode>> = { '<': 'read', '<>': 'update', '>>': 'append', '&>>': 'append' }
 const firstFreeFd = 10

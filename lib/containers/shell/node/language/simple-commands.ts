@@ -2,19 +2,19 @@
 // Language, 2.9.1).
 
 import { quoteIfNeeded, shellQuote } from '../system/byte-strings.js'
+import { ExecFailure, exec } from '../system/command-lookup.js'
 import { errorCodeOf, ProgramError, strerror } from '../system/errors.js'
-import { ExecFailure, exec } from '../system/executables.js'
 import type { Process } from '../system/process.js'
 import { assign, type DeclarationArg, expandAssignment, expandDeclarationArgs } from './assignments.js'
 import { builtinOf, specialBuiltins } from './builtins.js'
 import { memoryBytesOf } from './compound-commands.js'
 import { ExitJump, ReturnJump } from './control-flow.js'
-import { declarationBuiltins, declare } from './declarations.js'
+import { declarationBuiltins, declare } from './declaration-builtins.js'
 import { expandText, expandWords } from './expansion.js'
 import type { Interpreter } from './interpreter.js'
 import { ScriptParser } from './parser.js'
 import { withRedirections } from './redirections.js'
-import { type Command, type FunctionDefinition, literalOf, type SimpleCommand } from './syntax.js'
+import { type Command, type FunctionDefinition, literalOf, type SimpleCommand } from './syntax-tree.js'
 
 /** `isLast` means that the shell exits after this command. */
 export async function runSimple(shell: Interpreter, command: SimpleCommand & Command, isLast: boolean): Promise<number> {

@@ -2,11 +2,11 @@
 // which expands to the path of a pipe.
 
 import { strerror } from '../system/errors.js'
-import { copyStream, readAll } from '../system/readers.js'
+import { copyStream, readAll } from '../system/input-readers.js'
 import { Pipe } from '../system/streams.js'
 import type { Interpreter } from './interpreter.js'
 import { withRedirections } from './redirections.js'
-import type { StatementList } from './syntax.js'
+import type { StatementList } from './syntax-tree.js'
 
 const firstPipeFd = 63 // bash allocates these descriptors downwards from 63.
 

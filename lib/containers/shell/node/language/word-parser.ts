@@ -2,7 +2,7 @@
 
 import { expandEscapes } from '../system/byte-strings.js'
 import { unsupported } from '../system/errors.js'
-import { type Dialect, type Parameter, ScriptSyntaxError, type StatementList, type Word, type WordPart } from './syntax.js'
+import { type Dialect, type Parameter, ScriptSyntaxError, type StatementList, type Word, type WordPart } from './syntax-tree.js'
 
 const nestingMax = 200
 const wordTerminators = ' \t\n;&|<>()'

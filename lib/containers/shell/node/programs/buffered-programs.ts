@@ -1,7 +1,7 @@
 // Support for programs that read no input and produce all of their text output at once, such as mount, ip and dig.
 
 import { fromByteString, toByteString } from '../system/byte-strings.js'
-import { type ParsedOptions, parseOptions } from '../system/options.js'
+import { type ParsedOptions, parseOptions } from '../system/getopt-parser.js'
 import type { Process, Program } from '../system/process.js'
 
 export interface ProgramOutput {

@@ -2,7 +2,7 @@
 
 import { getOwn } from '../../../../runtime/std/index.js'
 import { ProgramError, unsupported, withErrorContext } from '../system/errors.js'
-import { parseOptions } from '../system/options.js'
+import { parseOptions } from '../system/getopt-parser.js'
 import type { Program } from '../system/process.js'
 
 const months = 'January February March April May June July August September October November December'.split(' ')

@@ -2,11 +2,11 @@
 // output where that makes sense.
 
 import { fromByteString, joinLines, toByteString } from '../system/byte-strings.js'
+import { spawn } from '../system/command-lookup.js'
 import { ProgramError, strerror } from '../system/errors.js'
-import { spawn } from '../system/executables.js'
-import { parseOptions } from '../system/options.js'
+import { parseOptions } from '../system/getopt-parser.js'
+import { readAll, readFile } from '../system/input-readers.js'
 import type { Process, Program } from '../system/process.js'
-import { readAll, readFile } from '../system/readers.js'
 import { Pipe } from '../system/streams.js'
 import type { ShellTerminal } from '../terminal/terminal.js'
 import { ViEditor } from '../terminal/vi-editor.js'

@@ -8,10 +8,10 @@ import type { ExecResult, IFileSystem } from 'just-bash'
 import { FileView } from '../../../filesystem/index.js'
 import { fromBuffer, fromByteString, toBuffer, toByteString } from '../system/byte-strings.js'
 import { ProgramError } from '../system/errors.js'
+import { type ParsedOptions, parseOptions } from '../system/getopt-parser.js'
+import { readFile } from '../system/input-readers.js'
 import { isDescriptorPath } from '../system/open-files.js'
-import { type ParsedOptions, parseOptions } from '../system/options.js'
 import type { Process, Program } from '../system/process.js'
-import { readFile } from '../system/readers.js'
 
 /** Output is redirected to this path, because just-bash decodes the output that it returns directly as UTF-8. */
 const outputPath = '/proc/self/fd/1'

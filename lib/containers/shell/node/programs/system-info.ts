@@ -1,9 +1,9 @@
 // Programs that report on the container's user and system, such as id, hostname, uname, free, sysctl and tty.
 
 import { ProgramError, unsupported, withErrorContext } from '../system/errors.js'
-import { parseOptions } from '../system/options.js'
+import { parseOptions } from '../system/getopt-parser.js'
+import { readFile } from '../system/input-readers.js'
 import type { Process, Program } from '../system/process.js'
-import { readFile } from '../system/readers.js'
 import { readAccountNames, readAccounts } from './files/permissions.js'
 
 const memoryKibi = 16 * 2 ** 20 // This matches the node capacity that kubelets report.

@@ -2,7 +2,7 @@
 // on an empty line signals the end of input. At a shell prompt, the arrow keys recall earlier lines.
 
 import { StringDecoder } from 'node:string_decoder'
-import type { ShellInput } from '../input.js'
+import type { ShellInput } from '../client-stdin.js'
 import { type Completions, commonPrefix } from './completion.js'
 
 const historyMax = 500

@@ -20,7 +20,7 @@ import {
   simulate,
   simulatedRun,
   stopSimulating
-} from './runs.js'
+} from './experiment-launcher.js'
 
 /** The example experiments and the manifests that they refer to, by their path in `examples/chaos`. The build injects them. */
 const files = (import.meta as unknown as { readonly experiments: Readonly<Record<string, string>> }).experiments

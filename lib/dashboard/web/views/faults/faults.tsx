@@ -6,7 +6,7 @@ import { formatCount } from '../../../../runtime/std/index.js'
 import { formatDurationUs, isOutsideCluster, machineOf } from '../../../views/index.js'
 import type { DashboardState } from '../../dashboard-state.js'
 import { FaultOptionsForm } from '../../fault-form.js'
-import type { FaultsSnapshot } from '../../source.js'
+import type { FaultsSnapshot } from '../../trace-source.js'
 import { usePolling } from '../polling.js'
 import type { View } from '../view.js'
 

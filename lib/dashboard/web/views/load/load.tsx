@@ -2,8 +2,8 @@
 
 import { type Signal, useSignal } from '@preact/signals'
 import { buildLoadCharts, type Chart, type ChartMarker, formatChartValue } from '../../../views/index.js'
-import { formatDisplayTime } from '../../clock.js'
 import type { DashboardState } from '../../dashboard-state.js'
+import { formatDisplayTime } from '../../format-time.js'
 import { useThrottled } from '../../throttled-signal.js'
 import type { View } from '../view.js'
 

@@ -15,6 +15,7 @@ import {
   type TimeSpan
 } from '../../../views/index.js'
 import { paintArrowLabels } from './arrow-labels.js'
+import { TileCache, type VisibleTiles } from './diagram-tile-cache.js'
 import { type Colours, computeGeometry, type DiagramGeometry, headerPx, readColours, rightMarginPx, type Size } from './geometry.js'
 import { LaneSelector } from './lane-selector.js'
 import {
@@ -28,7 +29,6 @@ import {
   paintLane,
   paintTimeAxis
 } from './painter.js'
-import { TileCache, type VisibleTiles } from './tiles.js'
 
 const arrowsMax = 2_000 // The most arrows that are drawn individually.
 const untiledMessagesMax = 2_500 // Up to this many messages are filtered again for each frame. Larger ranges use cached tiles.

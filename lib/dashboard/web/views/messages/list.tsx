@@ -3,8 +3,8 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { compileMessageFilter, describeMessage, formatDurationUs, type MessageFilter } from '../../../views/index.js'
-import { formatDisplayTime } from '../../clock.js'
 import type { DashboardState } from '../../dashboard-state.js'
+import { formatDisplayTime } from '../../format-time.js'
 import { useThrottled } from '../../throttled-signal.js'
 import { visibleSpan } from './time-range.js'
 

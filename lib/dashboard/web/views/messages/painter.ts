@@ -2,7 +2,7 @@
 
 import type { GapRecord } from '../../../../runtime/trace/index.js'
 import { type ActorPhase, type Arrow, formatTick, type MessageTopic, type Segment, type Stroke, ticksIn } from '../../../views/index.js'
-import { originUsAt } from '../../clock.js'
+import { originUsAt } from '../../format-time.js'
 import { type Colours, type DiagramGeometry, headerPx, rightMarginPx, topicColour, xOf } from './geometry.js'
 
 export const font = '11.5px ui-sans-serif, system-ui, sans-serif'

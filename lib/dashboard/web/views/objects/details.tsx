@@ -16,9 +16,9 @@ import {
   worstHealthOf,
   yamlOf
 } from '../../../views/index.js'
-import { formatDisplayTime } from '../../clock.js'
 import { ConsoleButtons } from '../../console/consoles.js'
 import type { DashboardState } from '../../dashboard-state.js'
+import { formatDisplayTime } from '../../format-time.js'
 import { LazyFaultForm } from '../../lazy-fault-form.js'
 import { followObject } from '../messages/toolbar.js'
 import { WorkloadActions } from './workload-actions.js'

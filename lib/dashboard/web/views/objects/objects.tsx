@@ -12,9 +12,9 @@ import {
   type ObjectRow,
   type ObjectRowOptions
 } from '../../../views/index.js'
-import { formatDisplayTime } from '../../clock.js'
 import type { DashboardState } from '../../dashboard-state.js'
-import { examples } from '../../examples.js'
+import { examples } from '../../example-manifests.js'
+import { formatDisplayTime } from '../../format-time.js'
 import { useProblems } from '../../problems.js'
 import { useThrottled } from '../../throttled-signal.js'
 import { VirtualList } from '../../virtual-list.js'

@@ -6,10 +6,10 @@ import { captionOf, type RaftStep, type Ring as RingModel, ringAt, stepAt, tourA
 import type { DashboardState } from '../../dashboard-state.js'
 import { restartTour, tourProgress } from '../../tour-state.js'
 import type { View } from '../view.js'
-import { Campaigns } from './campaigns.js'
+import { Campaigns } from './election-list.js'
 import { RaftLogs } from './logs.js'
+import { Stepper } from './playback-controls.js'
 import { Ring } from './ring.js'
-import { Stepper } from './stepper.js'
 import { Tour } from './tour.js'
 
 function Raft({ dashboard }: { readonly dashboard: DashboardState }) {

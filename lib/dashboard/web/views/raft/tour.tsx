@@ -4,7 +4,7 @@ import { useEffect, useRef } from 'preact/hooks'
 import type { TourButton, TourProgress, TourStop } from '../../../views/index.js'
 import type { DashboardState } from '../../dashboard-state.js'
 import { endTour, tourProgress } from '../../tour-state.js'
-import type { Stepper } from './stepper.js'
+import type { Stepper } from './playback-controls.js'
 
 interface TourProps {
   readonly dashboard: DashboardState

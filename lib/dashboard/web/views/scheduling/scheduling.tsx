@@ -9,8 +9,8 @@ import {
   recentlyScheduledPods,
   type SchedulingReport
 } from '../../../views/index.js'
-import { formatDisplayTime } from '../../clock.js'
 import type { DashboardState } from '../../dashboard-state.js'
+import { formatDisplayTime } from '../../format-time.js'
 import { useThrottled } from '../../throttled-signal.js'
 import type { View } from '../view.js'
 

@@ -4,10 +4,10 @@ import { type Signal, useSignal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { formatCount } from '../../../../runtime/std/index.js'
 import { buildSequence, type Sequence, type SequenceRow } from '../../../views/index.js'
-import { formatDisplayTime } from '../../clock.js'
 import type { DashboardState } from '../../dashboard-state.js'
+import { formatDisplayTime } from '../../format-time.js'
 import { useThrottled } from '../../throttled-signal.js'
-import type { Violation } from '../../verdict.js'
+import type { Violation } from '../../violation-banner.js'
 import { ActorNote, Fold, Message, type SequenceLayout } from './rows.js'
 
 const pageRows = 150

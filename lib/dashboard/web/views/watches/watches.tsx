@@ -3,8 +3,8 @@
 import { useSignal } from '@preact/signals'
 import { formatCount } from '../../../../runtime/std/index.js'
 import { areAllApiserversDown, formatDurationUs, isStuck, type WatchedResource, type Watcher, watchesAt } from '../../../views/index.js'
-import { formatDisplayTime } from '../../clock.js'
 import type { DashboardState } from '../../dashboard-state.js'
+import { formatDisplayTime } from '../../format-time.js'
 import { useThrottled } from '../../throttled-signal.js'
 import type { View } from '../view.js'
 

@@ -10,6 +10,7 @@ import type { OutgoingHeaders } from '../../../sockets/index.js'
 import type { BodyBytes } from '../chunked-bytes.js'
 import { type BodyBudget, type ExchangeEvents, largeBodyBytes } from '../exchange.js'
 import { Http2Exchange, type StreamTransport } from './exchange.js'
+import { WorkBudget } from './frame-rate-limit.js'
 import { FrameReader } from './frame-reader.js'
 import {
   errorCodes,
@@ -28,10 +29,9 @@ import {
 } from './frames.js'
 import { HpackDecoder, tableBytesMax } from './hpack-decoder.js'
 import { encodeHeaderBlock, withEmptyTable } from './hpack-encoder.js'
-import { Outbox } from './outbox.js'
+import { Outbox } from './output-buffer.js'
 import { RequestHead } from './request-head.js'
 import { ResetStreams } from './reset-streams.js'
-import { WorkBudget } from './work-budget.js'
 
 /** The settings and callbacks that a connection needs from its listener. */
 export interface Http2Host {

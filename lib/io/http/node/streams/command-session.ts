@@ -2,7 +2,7 @@
 // features of each protocol version follow upstream (apimachinery's util/remotecommand, kubelet's pkg/cri/streaming).
 
 import type { RequestedStreams } from '../../index.js'
-import type { Inbox } from './inbox.js'
+import type { Inbox } from './client-input-queue.js'
 
 export interface CommandSession {
   readonly inbox: Inbox

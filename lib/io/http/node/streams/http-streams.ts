@@ -1,4 +1,4 @@
-// Implements the HTTP port's handlers for upgraded and relayed requests (lib/io/http/streams.ts).
+// Implements the HTTP port's handlers for upgraded and relayed requests (lib/io/http/upgrade-protocol.ts).
 
 import type { Socket } from 'node:net'
 import { type DeferredReply, type Rejection, reject } from '../../../../runtime/actor/index.js'

@@ -1,8 +1,8 @@
 // Runs a remote command session over SPDY/3.1. The client opens one SPDY stream for each of the command's streams.
 
 import type { Duplex } from 'node:stream'
+import { Inbox } from './client-input-queue.js'
 import { type CommandSession, formatFinalStatus, parseResize, type RequestedStreams } from './command-session.js'
-import { Inbox } from './inbox.js'
 import { SpdySession, type SpdyStream } from './spdy.js'
 
 const streamsTimeoutMs = 30_000 // This matches upstream's DefaultStreamCreationTimeout.

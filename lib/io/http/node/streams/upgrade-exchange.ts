@@ -6,8 +6,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { OutgoingHeaders } from '../../../sockets/index.js'
+import { createResponseOnSocket, switchProtocols } from '../decline-upgrade.js'
 import { type ExchangeEvents, Http1Exchange } from '../exchange.js'
-import { createResponseOnSocket, switchProtocols } from '../upgrade-offer.js'
 import { WebSocketResponse } from './web-socket-response.js'
 
 export class UpgradeExchange extends Http1Exchange {

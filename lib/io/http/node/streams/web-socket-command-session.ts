@@ -3,8 +3,8 @@
 
 import type { WebSocket } from 'ws'
 import type { SessionInput } from '../../index.js'
+import { Inbox } from './client-input-queue.js'
 import { type CommandSession, formatFinalStatus, parseResize, type RequestedStreams } from './command-session.js'
-import { Inbox } from './inbox.js'
 
 const channels = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4, close: 255 } as const
 const normalClosure = 1000

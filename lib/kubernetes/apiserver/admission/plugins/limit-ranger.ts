@@ -13,7 +13,7 @@ import {
 import { compareQuantities, formatQuantity, type Quantity, quantity } from '../../../object/index.js'
 import { podLimits, podRequests } from '../../../usage/index.js'
 import { entriesOf } from '../../storage/cache-lookup.js'
-import type { CacheReader } from '../../storage/storage.js'
+import type { CacheReader } from '../../storage/storage-dependencies.js'
 import { admissionForbidden } from '../forbidden-errors.js'
 import type { Admission, AdmissionPlugin } from '../plugin.js'
 

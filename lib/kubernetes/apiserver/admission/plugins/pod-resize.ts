@@ -6,7 +6,7 @@ import { type Node, nodeKind, type Pod, type ResourceRequirements } from '../../
 import { field, milliValue, quantity, StatusError, sameQuantities, unitValue } from '../../../object/index.js'
 import { podTotals } from '../../../usage/index.js'
 import { findEntry } from '../../storage/cache-lookup.js'
-import type { CacheReader } from '../../storage/storage.js'
+import type { CacheReader } from '../../storage/storage-dependencies.js'
 import { admissionForbidden } from '../forbidden-errors.js'
 import type { Admission, AdmissionPlugin } from '../plugin.js'
 

@@ -3,7 +3,7 @@
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { defaultPreemptionPolicy, type Pod, type PriorityClass, priorityClassKind, systemPriorityClasses } from '../../../kinds/index.js'
 import { entriesOf, findEntry, memoizePerEntry } from '../../storage/cache-lookup.js'
-import type { CacheReader } from '../../storage/storage.js'
+import type { CacheReader } from '../../storage/storage-dependencies.js'
 import { admissionForbidden, podForbidden } from '../forbidden-errors.js'
 import type { Admission, AdmissionPlugin } from '../plugin.js'
 

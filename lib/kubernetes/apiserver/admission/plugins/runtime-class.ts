@@ -5,7 +5,7 @@ import { getOwn } from '../../../../runtime/std/index.js'
 import { type Pod, type RuntimeClass, runtimeClassKind } from '../../../kinds/index.js'
 import { field, sameQuantities, semanticEqual } from '../../../object/index.js'
 import { findEntry } from '../../storage/cache-lookup.js'
-import type { CacheReader } from '../../storage/storage.js'
+import type { CacheReader } from '../../storage/storage-dependencies.js'
 import { podForbidden } from '../forbidden-errors.js'
 import type { AdmissionPlugin } from '../plugin.js'
 

@@ -5,12 +5,12 @@
 // enforcement applies to its pods.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
-import { minorOf, versionOf } from '../../../gates/index.js'
+import { minorOf, versionOf } from '../../../feature-gates/index.js'
 import { namespaceKind, type Pod, type PodTemplateSpec, podKind } from '../../../kinds/index.js'
 import { type ApiObject, errors } from '../../../object/index.js'
 import { addWarnings, type ResourceCall } from '../../request/resource-call.js'
 import { entriesOf, findEntry } from '../../storage/cache-lookup.js'
-import type { CacheReader } from '../../storage/storage.js'
+import type { CacheReader } from '../../storage/storage-dependencies.js'
 import { admissionForbidden } from '../forbidden-errors.js'
 import type { Admission, AdmissionPlugin } from '../plugin.js'
 import { baselineChecks } from './baseline.js'

@@ -9,9 +9,9 @@ import {
   validatingAdmissionPolicyKind
 } from '../../../kinds/index.js'
 import { entriesOf, memoizePerEntry } from '../../storage/cache-lookup.js'
-import type { CacheReader } from '../../storage/storage.js'
+import type { CacheReader } from '../../storage/storage-dependencies.js'
 import type { CacheEntry } from '../../storage/watch-cache/entry.js'
-import { type CompiledCondition, compileConditions } from '../expressions.js'
+import { type CompiledCondition, compileConditions } from '../cel-match-conditions.js'
 
 export interface CompiledValidation {
   readonly expression: string

@@ -4,7 +4,7 @@ import type { Flow } from '../../../../runtime/actor/index.js'
 import { namespaceKind, type ValidatingAdmissionPolicyBinding } from '../../../kinds/index.js'
 import type { ApiObject } from '../../../object/index.js'
 import { findEntry } from '../../storage/cache-lookup.js'
-import type { CacheReader } from '../../storage/storage.js'
+import type { CacheReader } from '../../storage/storage-dependencies.js'
 import type { AdmissionAttributes, ResourceIdentity } from '../attributes.js'
 import { matchRequest } from '../matching.js'
 

@@ -12,7 +12,7 @@ import {
 import type { ApiObject } from '../../../object/index.js'
 import { memoizePerEntry } from '../../storage/cache-lookup.js'
 import { type AdmissionAttributes, attributesOf, isExempt, type ResourceIdentity } from '../attributes.js'
-import { evaluateConditions, evaluateWithAuthorizer, subjectOf } from '../expressions.js'
+import { evaluateConditions, evaluateWithAuthorizer, subjectOf } from '../cel-match-conditions.js'
 import { admissionForbidden } from '../forbidden-errors.js'
 import type { Admission, AdmissionPlugin, PluginContext } from '../plugin.js'
 import { convertObjects } from '../webhooks/invocation.js'

@@ -15,7 +15,7 @@ import type { MutatingAdmissionPolicy } from '../../../kinds/index.js'
 import { type ApiObject, applyJsonPatch, atomicPathsIn, checkApplySchema, type Json, mergeApplied } from '../../../object/index.js'
 import type { Scheme } from '../../apply/cross-version-ownership.js'
 import type { CacheEntry } from '../../storage/watch-cache/entry.js'
-import { type CompiledCondition, compileConditions } from '../expressions.js'
+import { type CompiledCondition, compileConditions } from '../cel-match-conditions.js'
 
 export interface CompiledMutatingPolicy {
   readonly name: string

@@ -1,7 +1,7 @@
 // Evaluates the expressions of a ValidatingAdmissionPolicy for one request (apiserver, policy/validating/validator.go).
 
 import { AdmissionEvaluator, type AdmissionVariables, admissionCostMax, BudgetExceeded } from '../../../cel/index.js'
-import { evaluateConditions } from '../expressions.js'
+import { evaluateConditions } from '../cel-match-conditions.js'
 import type { CompiledValidatingPolicy, CompiledValidation } from './compiled-policy.js'
 
 export interface PolicyViolation {

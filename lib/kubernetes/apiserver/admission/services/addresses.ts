@@ -7,7 +7,7 @@ import { defaultServiceCidrName } from '../../../names/index.js'
 import { formatTime, isBeingDeleted, isConditionTrue } from '../../../object/index.js'
 import { makeUid } from '../../resources/uid.js'
 import { entriesOf } from '../../storage/cache-lookup.js'
-import type { CacheReader } from '../../storage/storage.js'
+import type { CacheReader } from '../../storage/storage-dependencies.js'
 import type { PluginContext } from '../plugin.js'
 import { type Cidr, parseCidr } from './cidr.js'
 

@@ -21,7 +21,7 @@ import {
   evaluateWithAuthorizer,
   subjectOf,
   type VersionedObjects
-} from '../expressions.js'
+} from '../cel-match-conditions.js'
 import { matchRequest } from '../matching.js'
 import type { PluginContext } from '../plugin.js'
 import { buildAdmissionReview, parseWebhookResponse, reviewVersion, type WebhookResponse } from './admission-review.js'

@@ -3,8 +3,8 @@
 
 import { cryptoPort } from '../../../../io/crypto/index.js'
 import { ask, type Flow, sleep } from '../../../../runtime/actor/index.js'
-import type { ServerContext } from '../../context/context.js'
-import { getFromConfiguredServer } from '../../remote/configured-server-client.js'
+import type { ServerContext } from '../../context/actor-protocol.js'
+import { getFromConfiguredServer } from '../../remote/kubeconfig-webhook-client.js'
 import { parseUrl } from '../../remote/url.js'
 import type { IssuerSettings } from '../configuration.js'
 

@@ -4,7 +4,7 @@
 // No claim is trusted until the issuer's signature has been verified.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
-import type { ServerContext } from '../../context/context.js'
+import type { ServerContext } from '../../context/actor-protocol.js'
 import type { IssuerSettings } from '../configuration.js'
 import type { AuthenticationContext, AuthenticatorSettings } from '../token-authenticator.js'
 import { decodeJwtSegment, type TokenAuthenticator, type TokenUser, withApiAudiences } from '../token-authenticator.js'

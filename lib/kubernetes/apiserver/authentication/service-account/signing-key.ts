@@ -6,7 +6,7 @@
 
 import { cryptoPort, type PublicKey } from '../../../../io/crypto/index.js'
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
-import type { ServerContext } from '../../context/context.js'
+import type { ServerContext } from '../../context/actor-protocol.js'
 
 const timeoutMs = 5_000
 const verifiedTokensMax = 4096

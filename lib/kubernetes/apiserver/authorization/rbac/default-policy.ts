@@ -3,7 +3,7 @@
 // Until they are written to the store, the apiserver authorizes requests with these in-memory objects (see
 // `role-index.ts`).
 
-import { defaultGates, type Gates } from '../../../gates/index.js'
+import { defaultGates, type Gates } from '../../../feature-gates/index.js'
 import { type Binding, type ClusterRole, type PolicyRule, type Role, rbacGroup, type Subject } from '../../../kinds/index.js'
 import type { ApiObject } from '../../../object/index.js'
 import { controllerRoleRules } from './controller-roles.js'

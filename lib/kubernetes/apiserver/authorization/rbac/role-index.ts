@@ -7,7 +7,7 @@
 // a cluster starts.
 
 import { addToMultimap } from '../../../../runtime/std/index.js'
-import type { Gates } from '../../../gates/index.js'
+import type { Gates } from '../../../feature-gates/index.js'
 import {
   type Binding,
   type ClusterRole,

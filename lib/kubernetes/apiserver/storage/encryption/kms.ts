@@ -11,7 +11,7 @@ import { localGrpcPort } from '../../../../io/local-grpc/index.js'
 import { ask, type Flow, sleep } from '../../../../runtime/actor/index.js'
 import { decodeBase64, encodeBase64, hexOf, sha256 } from '../../../../runtime/std/index.js'
 import { formatTime } from '../../../object/index.js'
-import type { ServerContext } from '../../context/context.js'
+import type { ServerContext } from '../../context/actor-protocol.js'
 import { makeUid } from '../../resources/uid.js'
 import {
   type EncryptedKey,

@@ -4,7 +4,7 @@
 // known before the write. The cache inserts it as the first metadata field, after a prefix that is identical for all
 // objects of a kind. It can therefore be replaced for a DELETED event without parsing the object.
 //
-// A large object arrives from the store packed, which means compressed (lib/runtime/std/packed-value.ts). It is cached in
+// A large object arrives from the store packed, which means compressed (lib/runtime/std/compressed-value.ts). It is cached in
 // that form, without a resource version.
 
 import {

@@ -11,7 +11,7 @@
 import { type DeferredReply, type Failure, type Flow, open, reject, sleep } from '../../../../runtime/actor/index.js'
 import { addToMultimap } from '../../../../runtime/std/index.js'
 import { formatRestoredMessage } from '../../../../store/storage/index.js'
-import type { CacheRevision } from '../../context/context.js'
+import type { CacheRevision } from '../../context/actor-protocol.js'
 import { registryRoot } from '../../resources/catalogue.js'
 import type { StoreClient } from '../store-client.js'
 import { type CachedObject, type CacheEvent, type Cacher, prefixEnd, type WatchCache } from './watch-cache.js'

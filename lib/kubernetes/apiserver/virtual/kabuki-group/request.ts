@@ -16,11 +16,11 @@ import {
   type StatusError
 } from '../../../object/index.js'
 import type { AuthorizationContext } from '../../authorization/authorizer.js'
-import type { ServerContext } from '../../context/context.js'
+import type { ServerContext } from '../../context/actor-protocol.js'
 import type { IncomingRequest } from '../../request/incoming-request.js'
 import type { Query, ResourceRequest } from '../../request/request-info.js'
 import type { Decoder } from '../../resources/schemas.js'
-import type { KeyedQueue } from '../../storage/keyed-queue.js'
+import type { KeyedQueue } from '../../storage/shared-object-write-queue.js'
 import type { KabukiApiRejection, KabukiApiRequest, KabukiApiResponse, KabukiObject } from './protocol.js'
 
 export interface KabukiApiContext {

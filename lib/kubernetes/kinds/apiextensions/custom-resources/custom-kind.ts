@@ -3,7 +3,7 @@
 // Two hundred CRDs of a megabyte each may be installed at once, and most are hardly used. A schema is therefore
 // compiled only on first use, and is kept without its descriptions.
 
-import { defaultGates, type Gates } from '../../../gates/index.js'
+import { defaultGates, type Gates } from '../../../feature-gates/index.js'
 import {
   type ApiObject,
   age,
@@ -23,7 +23,7 @@ import type { JsonSchema } from '../json-schema.js'
 import { applyDefaults, applyDefaultsWithLimit, convertToVersion, decodeCustomObject } from './decoding.js'
 import { finalizerWarnings } from './finalizer-warnings.js'
 import type { ObjectSchema } from './object-schema.js'
-import { createScaleMapping } from './scaling.js'
+import { createScaleMapping } from './scale-subresource.js'
 import { CustomResourceValidator } from './validator.js'
 
 type CustomObject = ApiObject & { status?: unknown }

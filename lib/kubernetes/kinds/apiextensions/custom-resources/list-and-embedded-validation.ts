@@ -1,7 +1,7 @@
 // Checks that the items of set and map lists are unique, and that embedded resources are valid API objects
 // (apiextensions-apiserver, pkg/apiserver/schema/listtype and objectmeta).
 
-import type { Gates } from '../../../gates/index.js'
+import type { Gates } from '../../../feature-gates/index.js'
 import {
   dns1035LabelErrors,
   type FieldError,

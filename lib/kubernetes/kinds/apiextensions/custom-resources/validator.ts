@@ -1,12 +1,12 @@
 // Runs all validation of a custom resource on a write, in upstream's order (registry/customresource/strategy.go).
 
 import { type ObjectRules as Expressions, objectCostMax, rulesOf } from '../../../cel/index.js'
-import type { Gates } from '../../../gates/index.js'
+import type { Gates } from '../../../feature-gates/index.js'
 import { type ApiObject, type FieldError, field } from '../../../object/index.js'
 import { type JsonSchema, subschemasOf } from '../json-schema.js'
 import { validateEmbeddedObjects, validateListUniqueness } from './list-and-embedded-validation.js'
 import { compileRootSchema, type ObjectSchema } from './object-schema.js'
-import type { CustomScale } from './scaling.js'
+import type { CustomScale } from './scale-subresource.js'
 import { uncorrelated, validateValue } from './value-validation.js'
 
 type WithStatus = ApiObject & { readonly status?: unknown }

@@ -4,11 +4,11 @@
 // an invalid value that it does not change (apiextensions-apiserver, pkg/apiserver/validation/ratcheting.go).
 
 import { getOwn } from '../../../../runtime/std/index.js'
-import type { Gates } from '../../../gates/index.js'
+import type { Gates } from '../../../feature-gates/index.js'
 import { deepEqual, type FieldError, field, isMap, writeJson } from '../../../object/index.js'
-import { isInRange, isKnownFormat, matchesFormat } from './formats.js'
 import type { ObjectSchema, ValueConstraints } from './object-schema.js'
-import { matchesPattern } from './patterns.js'
+import { matchesPattern } from './regex-patterns.js'
+import { isInRange, isKnownFormat, matchesFormat } from './string-formats.js'
 
 /** Passed as the old value if there was none, or if the new value cannot be matched to one. */
 export const uncorrelated = Symbol('unrelated')

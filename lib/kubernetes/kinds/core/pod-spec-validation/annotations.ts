@@ -5,7 +5,7 @@ import type { ObjectMeta } from '../../../object/index.js'
 import type { FieldValidator } from '../../field-validator.js'
 import { int32Max } from '../../validation.js'
 import type { Container, PodSpec, SecurityProfile } from '../pod-spec.js'
-import { checkDescendingPath } from './paths.js'
+import { checkDescendingPath } from './volume-paths.js'
 
 type Annotations = NonNullable<ObjectMeta['annotations']>
 

@@ -7,10 +7,10 @@ import {
   lifetimeSecondsMaxOf,
   lifetimeSecondsMin,
   validateBundleName
-} from '../../certificates/signer.js'
+} from '../../certificates/signer-validation.js'
 import { type FieldValidator, sortedByKey } from '../../field-validator.js'
 import type { ProjectedSource } from '../pod-spec.js'
-import { checkLocalFile } from './paths.js'
+import { checkLocalFile } from './volume-paths.js'
 
 type Sources = Required<ProjectedSource>
 

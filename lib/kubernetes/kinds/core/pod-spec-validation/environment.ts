@@ -3,8 +3,8 @@
 import { dns1123LabelErrors, dns1123SubdomainErrors, envNameErrors, subdomainName } from '../../../object/index.js'
 import type { FieldValidator } from '../../field-validator.js'
 import type { Container, EnvFromSource, EnvVar, PodSpec } from '../pod-spec.js'
-import { checkNoBacksteps } from './paths.js'
-import { checkFieldReference, checkKeyReference, checkResourceReference, environmentFields } from './references.js'
+import { checkFieldReference, checkKeyReference, checkResourceReference, environmentFields } from './value-from-references.js'
+import { checkNoBacksteps } from './volume-paths.js'
 
 export function checkEnvironment(validator: FieldValidator, container: Container): void {
   validator.each('env', container.env, checkVariable)

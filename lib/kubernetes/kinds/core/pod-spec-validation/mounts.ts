@@ -2,7 +2,7 @@
 
 import type { FieldValidator } from '../../field-validator.js'
 import type { Container, Volume, VolumeMount } from '../pod-spec.js'
-import { checkDescendingPath, checkNoBacksteps } from './paths.js'
+import { checkDescendingPath, checkNoBacksteps } from './volume-paths.js'
 
 /** The pod's volumes that passed validation, by name. */
 export type ValidVolumes = ReadonlyMap<string, Volume>

@@ -4,7 +4,7 @@ import { rangeMessage } from '../../../object/index.js'
 import type { FieldValidator } from '../../field-validator.js'
 import { int32Max } from '../../validation.js'
 import type { PodSecurityContext, PodSpec, SecurityContext, SecurityProfile } from '../pod-spec.js'
-import { checkDescendingPath } from './paths.js'
+import { checkDescendingPath } from './volume-paths.js'
 import { checkWindowsOptions } from './windows.js'
 
 const procMounts = ['Default', 'Unmasked']

@@ -4,7 +4,7 @@
 import { byteLength, dns1123LabelErrors, dns1123SubdomainErrors, rangeMessage } from '../../../object/index.js'
 import type { FieldValidator } from '../../field-validator.js'
 import { checkRange } from '../../validation.js'
-import { checkDescendingPath } from './paths.js'
+import { checkDescendingPath } from './volume-paths.js'
 
 export type VolumeSourceFields = Readonly<Record<string, unknown>>
 export type VolumeSourceCheck = (validator: FieldValidator, source: VolumeSourceFields) => void

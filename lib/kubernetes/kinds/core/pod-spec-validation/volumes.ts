@@ -9,8 +9,8 @@ import { certificatePaths, checkPodCertificate, checkTrustBundle } from './certi
 import { checkClaimSpec } from './claims.js'
 import { checkPullPolicy } from './containers.js'
 import type { ValidVolumes } from './mounts.js'
-import { checkLocalFile, checkNoBacksteps } from './paths.js'
-import { checkFieldReference, checkResourceReference, volumeFields } from './references.js'
+import { checkFieldReference, checkResourceReference, volumeFields } from './value-from-references.js'
+import { checkLocalFile, checkNoBacksteps } from './volume-paths.js'
 import { stringField, type VolumeSourceCheck, type VolumeSourceFields, volumePluginChecks } from './volume-sources.js'
 
 const noVolumes: ValidVolumes = new Map()

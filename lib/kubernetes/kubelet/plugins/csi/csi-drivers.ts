@@ -5,12 +5,12 @@
 // once for all pods of the node. Each operation is recorded in a file before the driver is called, so that the volume
 // is also cleaned up after a kubelet restart.
 
-import type { FoldersProtocol } from '../../../../io/folders/index.js'
+import type { FoldersProtocol } from '../../../../io/driver-directories/index.js'
 import type { LocalGrpcProtocol } from '../../../../io/local-grpc/index.js'
 import { ask, type Flow, type Ref, sleep } from '../../../../runtime/actor/index.js'
 import { decodeBase64, setOwn } from '../../../../runtime/std/index.js'
 import { type ApiClient, type ClientContext, isNotFound, resources } from '../../../client/index.js'
-import type { Gates } from '../../../gates/index.js'
+import type { Gates } from '../../../feature-gates/index.js'
 import type { CSIDriver, SecretReference } from '../../../kinds/index.js'
 import { attachmentName, hexHash, requiresAttach, uniqueVolumeName } from '../../../volumes/index.js'
 import { requestToken } from '../../inputs/pod-inputs.js'

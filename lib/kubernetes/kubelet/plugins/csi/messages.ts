@@ -2,7 +2,7 @@
 // https://github.com/container-storage-interface/spec/blob/master/spec.md
 
 import { ProtobufCodec, type WireField } from '../../../../runtime/protobuf/index.js'
-import { type MessageSchemas, messageField, repeatedMessageField, stringField } from '../wire-fields.js'
+import { type MessageSchemas, messageField, repeatedMessageField, stringField } from '../protobuf-field-shorthands.js'
 
 /** Protobuf encodes a map as a list of entries. */
 export type MapEntries = readonly { readonly key: string; readonly value: string }[]

@@ -3,7 +3,7 @@
 //
 // A device belongs to one pod at a time. Allocations are stored in a file, so this also holds across kubelet restarts.
 
-import type { FoldersProtocol } from '../../../../io/folders/index.js'
+import type { FoldersProtocol } from '../../../../io/driver-directories/index.js'
 import { frameOf, type GrpcCall, type GrpcProtocol, grpcCodes } from '../../../../io/grpc/index.js'
 import type { LocalGrpcProtocol } from '../../../../io/local-grpc/index.js'
 import type { TextFilesProtocol } from '../../../../io/text-files/index.js'

@@ -2,7 +2,7 @@
 
 import { ProtobufCodec } from '../../../../runtime/protobuf/index.js'
 import type { MapEntries } from '../csi/messages.js'
-import { boolField, type MessageSchemas, messageField, repeatedMessageField, stringField } from '../wire-fields.js'
+import { boolField, type MessageSchemas, messageField, repeatedMessageField, stringField } from '../protobuf-field-shorthands.js'
 
 export interface PluginOptions {
   readonly preStartRequired: boolean

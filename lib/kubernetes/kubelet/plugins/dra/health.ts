@@ -5,7 +5,7 @@
 import type { LocalGrpcProtocol } from '../../../../io/local-grpc/index.js'
 import { type Flow, type FlowHandle, open, type Ref, sleep } from '../../../../runtime/actor/index.js'
 import type { ClientContext } from '../../../client/index.js'
-import type { Gates } from '../../../gates/index.js'
+import type { Gates } from '../../../feature-gates/index.js'
 import { byteLength } from '../../../object/index.js'
 import { driverCodec, type HealthReport } from './messages.js'
 

@@ -1,7 +1,7 @@
 // The messages with which a driver registers with the kubelet (pluginregistration/v1) and prepares devices (dra/v1).
 
 import { ProtobufCodec } from '../../../../runtime/protobuf/index.js'
-import { type MessageSchemas, messageField, repeatedMessageField, stringField } from '../wire-fields.js'
+import { type MessageSchemas, messageField, repeatedMessageField, stringField } from '../protobuf-field-shorthands.js'
 
 export interface PluginInfo {
   readonly type: string // One of `DRAPlugin`, `CSIPlugin` and `DevicePlugin`.

@@ -2,9 +2,9 @@
 
 import { compareBytes, expandEscapes } from '../../system/byte-strings.js'
 import { ProgramError, withErrorContext } from '../../system/errors.js'
-import { parseOptions } from '../../system/options.js'
+import { parseOptions } from '../../system/getopt-parser.js'
+import { readFile } from '../../system/input-readers.js'
 import type { Process, Program } from '../../system/process.js'
-import { readFile } from '../../system/readers.js'
 import type { Stream } from '../../system/streams.js'
 import { AwkFunctions, type AwkLvalue } from './functions.js'
 import { type AwkExpression, AwkParser, type AwkRule, type AwkStatement } from './parser.js'

@@ -1,8 +1,8 @@
 // The built-in functions of awk.
 
 import { lowerCase, upperCase } from '../../system/byte-strings.js'
+import { spawn } from '../../system/command-lookup.js'
 import { ProgramError, unsupported } from '../../system/errors.js'
-import { spawn } from '../../system/executables.js'
 import { formatTime } from '../date.js'
 import type { AwkExpression } from './parser.js'
 import { type AwkState, type AwkValue, numberOf } from './state.js'

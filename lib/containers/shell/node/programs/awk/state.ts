@@ -1,11 +1,11 @@
 // The state of a running awk program: its variables and arrays, the current record and its fields, and its open files and commands.
 
 import { copyString } from '../../system/byte-strings.js'
+import { spawn } from '../../system/command-lookup.js'
 import { ProgramError, unsupported } from '../../system/errors.js'
-import { spawn } from '../../system/executables.js'
+import { readLine } from '../../system/input-readers.js'
 import { conversionPattern, formatFloat, formatInteger, formatText, parseConversion } from '../../system/printf-conversions.js'
 import { type Process, stringOverheadBytes } from '../../system/process.js'
-import { readLine } from '../../system/readers.js'
 import { Regex, withControlEscapes } from '../../system/regex.js'
 import { Pipe, type Stream } from '../../system/streams.js'
 

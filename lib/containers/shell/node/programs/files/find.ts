@@ -2,8 +2,8 @@
 
 import { getOwn } from '../../../../../runtime/std/index.js'
 import { baseName, expandEscapes, toByteString } from '../../system/byte-strings.js'
+import { spawn } from '../../system/command-lookup.js'
 import { ProgramError, unsupported, withErrorContext } from '../../system/errors.js'
-import { spawn } from '../../system/executables.js'
 import { GlobPattern } from '../../system/glob-patterns.js'
 import { type Process, type Program, stringOverheadBytes } from '../../system/process.js'
 import { Regex } from '../../system/regex.js'

@@ -1,10 +1,10 @@
 // Implements losetup, which exposes a file as a block device, and mkfs, which creates a filesystem on a file or a device.
 
 import { type FileNode, type FileTree, type FileView, makeFilesystem, rootOwner } from '../../../../filesystem/index.js'
-import type { ParsedOptions } from '../../system/options.js'
+import type { ParsedOptions } from '../../system/getopt-parser.js'
 import type { Process, Program } from '../../system/process.js'
 import { absolutePathOf, bufferedProgram, errorResult, type ProgramOutput, stdoutResult } from '../buffered-programs.js'
-import { canMount } from '../launchers.js'
+import { canMount } from '../command-wrappers.js'
 
 const loopsMax = 64
 const filesystemTypes = ['ext4', 'ext3', 'ext2', 'xfs', 'vfat', 'btrfs']

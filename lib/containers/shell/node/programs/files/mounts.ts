@@ -6,10 +6,10 @@
 
 import { FileError, FileTree, filesystemOnDevice, Mount, type MountLocation, volumeBytesMax } from '../../../../filesystem/index.js'
 import { unsupported } from '../../system/errors.js'
-import type { ParsedOptions } from '../../system/options.js'
+import type { ParsedOptions } from '../../system/getopt-parser.js'
 import type { Process, Program } from '../../system/process.js'
 import { absolutePathOf, bufferedProgram, errorResult, type ProgramOutput, stdoutResult } from '../buffered-programs.js'
-import { canMount } from '../launchers.js'
+import { canMount } from '../command-wrappers.js'
 
 export const mountPrograms: Readonly<Record<string, Program>> = {
   mount: bufferedProgram('t|types= o|options= r|read-only B|bind rbind', mount),

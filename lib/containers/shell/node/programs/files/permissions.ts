@@ -2,9 +2,9 @@
 
 import type { FileStat } from '../../../../filesystem/index.js'
 import { ProgramError } from '../../system/errors.js'
-import { parseOptions } from '../../system/options.js'
+import { parseOptions } from '../../system/getopt-parser.js'
+import { readFile } from '../../system/input-readers.js'
 import type { Process, Program } from '../../system/process.js'
-import { readFile } from '../../system/readers.js'
 import { type WalkEntry, walkAll } from './walk.js'
 
 const classes: Readonly<Record<string, number>> = { u: 0o4700, g: 0o2070, o: 0o1007, a: 0o7777 }

@@ -2,9 +2,9 @@
 
 import { baseName, expandEscapes, fromBuffer, fromByteString } from '../../system/byte-strings.js'
 import { errorCodeOf, ProgramError, strerror, unsupported, withErrorContext } from '../../system/errors.js'
-import { type ParsedOptions, parseOptions } from '../../system/options.js'
+import { type ParsedOptions, parseOptions } from '../../system/getopt-parser.js'
+import { readFile } from '../../system/input-readers.js'
 import type { Process, Program } from '../../system/process.js'
-import { readFile } from '../../system/readers.js'
 import { dirName, makeDirectories } from '../files/file-operations.js'
 import {
   basicAuthorization,

@@ -5,7 +5,7 @@ import { type DnsRecord, type DnsResponse, dnsSoaTimes, dnsSrvPriority, dnsTtlSe
 import { joinHostPort } from '../../../../../runtime/std/index.js'
 import { resolve, searchDns } from '../../system/connections.js'
 import { unsupported } from '../../system/errors.js'
-import type { ParsedOptions } from '../../system/options.js'
+import type { ParsedOptions } from '../../system/getopt-parser.js'
 import type { Process, Program } from '../../system/process.js'
 import { bufferedProgram, errorResult, type ProgramOutput, stdoutResult } from '../buffered-programs.js'
 

@@ -4,10 +4,10 @@
 // Added interfaces are not visible to the pod's other containers, and addresses and routes cannot be changed.
 
 import { nodeAddressOf } from '../../../../../kubernetes/network/index.js'
-import type { ParsedOptions } from '../../system/options.js'
+import type { ParsedOptions } from '../../system/getopt-parser.js'
 import type { Process, Program } from '../../system/process.js'
 import { bufferedProgram, errorResult as failedWith, type ProgramOutput, stdoutResult } from '../buffered-programs.js'
-import { hasCapability } from '../launchers.js'
+import { hasCapability } from '../command-wrappers.js'
 
 const failed = (message: string, exitCode = 2): ProgramOutput => failedWith(message, exitCode)
 

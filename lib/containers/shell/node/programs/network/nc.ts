@@ -1,12 +1,12 @@
 // Implements nc(1), which connects or listens and then streams bytes in both directions.
 
 import { joinHostPort } from '../../../../../runtime/std/index.js'
+import { spawn } from '../../system/command-lookup.js'
 import { Connection, listen, openConnection, resolveSocketAddress } from '../../system/connections.js'
 import { errorCodeOf, ProgramError, strerror, unsupported, withErrorContext } from '../../system/errors.js'
-import { spawn } from '../../system/executables.js'
-import { type ParsedOptions, parseDurationMs, parseOptions } from '../../system/options.js'
+import { type ParsedOptions, parseDurationMs, parseOptions } from '../../system/getopt-parser.js'
+import { readAll } from '../../system/input-readers.js'
 import type { Process, Program } from '../../system/process.js'
-import { readAll } from '../../system/readers.js'
 import { type Stream, unlessAborted } from '../../system/streams.js'
 
 const datagramTimeoutMs = 10_000

@@ -1,6 +1,6 @@
 // Implements ss and netstat. They list the ports on which any container of the pod listens. Established connections are not tracked.
 
-import type { ParsedOptions } from '../../system/options.js'
+import type { ParsedOptions } from '../../system/getopt-parser.js'
 import type { Process, Program } from '../../system/process.js'
 import { bufferedProgram, type ProgramOutput, stdoutResult } from '../buffered-programs.js'
 

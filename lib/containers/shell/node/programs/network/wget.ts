@@ -3,9 +3,9 @@
 import { joinHostPort } from '../../../../../runtime/std/index.js'
 import { fromBuffer, joinLines } from '../../system/byte-strings.js'
 import { errorCodeOf, ProgramError, strerror, withErrorContext } from '../../system/errors.js'
-import { type ParsedOptions, parseOptions } from '../../system/options.js'
+import { type ParsedOptions, parseOptions } from '../../system/getopt-parser.js'
+import { readFile } from '../../system/input-readers.js'
 import type { Process, Program } from '../../system/process.js'
-import { readFile } from '../../system/readers.js'
 import { joinPath } from '../files/walk.js'
 import { type HttpClientResponse, headerLines, parseUrl, request, statusLine, withHeaders } from './http.js'
 

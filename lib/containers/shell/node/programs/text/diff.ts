@@ -3,9 +3,9 @@
 
 import { lowerCase } from '../../system/byte-strings.js'
 import { unsupported } from '../../system/errors.js'
-import { parseOptions } from '../../system/options.js'
+import { parseOptions } from '../../system/getopt-parser.js'
+import { readFile } from '../../system/input-readers.js'
 import { type Process, type Program, stringOverheadBytes } from '../../system/process.js'
-import { readFile } from '../../system/readers.js'
 
 /** A range of lines in the old file, and the range in the new file that replaces it. Both ranges exclude their end. */
 interface Change {

@@ -3,9 +3,9 @@
 import { createHash } from 'node:crypto'
 import { fromBuffer, toBuffer } from '../../system/byte-strings.js'
 import { ProgramError, strerror, withErrorContext } from '../../system/errors.js'
-import { parseOptions } from '../../system/options.js'
+import { parseOptions } from '../../system/getopt-parser.js'
+import { forEachInput, iterateChunks, iterateLines } from '../../system/input-readers.js'
 import type { Process, Program } from '../../system/process.js'
-import { forEachInput, iterateChunks, iterateLines } from '../../system/readers.js'
 import type { Stream } from '../../system/streams.js'
 
 const base64: Program = (process, args) => {

@@ -3,10 +3,10 @@
 import { getOwn } from '../../../../../runtime/std/index.js'
 import { expandEscapes, joinLines, lowerCase } from '../../system/byte-strings.js'
 import { ProgramError, withErrorContext } from '../../system/errors.js'
+import { parseOptions } from '../../system/getopt-parser.js'
 import { characterClasses } from '../../system/glob-patterns.js'
-import { parseOptions } from '../../system/options.js'
+import { forEachInput, iterateChunks, iterateLines, readLine, readLines } from '../../system/input-readers.js'
 import type { Process, Program } from '../../system/process.js'
-import { forEachInput, iterateChunks, iterateLines, readLine, readLines } from '../../system/readers.js'
 
 /** Prints the result of `transform` for each line. The line is omitted if the result is undefined. */
 const mapLines = (process: Process, names: readonly string[], transform: (line: string) => string | undefined): Promise<number> =>

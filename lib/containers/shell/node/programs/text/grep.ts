@@ -2,10 +2,10 @@
 
 import { baseName } from '../../system/byte-strings.js'
 import { ProgramError, strerror, unsupported } from '../../system/errors.js'
+import { type ParsedOptions, parseOptions } from '../../system/getopt-parser.js'
 import { GlobPattern } from '../../system/glob-patterns.js'
-import { type ParsedOptions, parseOptions } from '../../system/options.js'
+import { iterateLines, readLines } from '../../system/input-readers.js'
 import type { Process, Program } from '../../system/process.js'
-import { iterateLines, readLines } from '../../system/readers.js'
 import { Regex, type RegexMatch, type RegexSyntax } from '../../system/regex.js'
 import type { Stream } from '../../system/streams.js'
 import { walk } from '../files/walk.js'

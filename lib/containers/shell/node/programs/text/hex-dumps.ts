@@ -3,9 +3,9 @@
 import { getOwn } from '../../../../../runtime/std/index.js'
 import { fromBuffer, toBuffer } from '../../system/byte-strings.js'
 import { ProgramError, unsupported, withErrorContext } from '../../system/errors.js'
-import { type ParsedOptions, parseOptions, parseSize } from '../../system/options.js'
+import { type ParsedOptions, parseOptions, parseSize } from '../../system/getopt-parser.js'
+import { iterateChunks } from '../../system/input-readers.js'
 import type { Process, Program } from '../../system/process.js'
-import { iterateChunks } from '../../system/readers.js'
 import type { Stream } from '../../system/streams.js'
 
 export const dumpPrograms: Readonly<Record<string, Program>> = { hexdump, od, xxd }

@@ -2,9 +2,9 @@
 
 import { expandEscapes, lowerCase, upperCase } from '../../system/byte-strings.js'
 import { ProgramError, strerror, withErrorContext } from '../../system/errors.js'
-import { type ParsedOptions, parseOptions } from '../../system/options.js'
+import { type ParsedOptions, parseOptions } from '../../system/getopt-parser.js'
+import { readFile, readLine } from '../../system/input-readers.js'
 import type { Process, Program } from '../../system/process.js'
-import { readFile, readLine } from '../../system/readers.js'
 import type { Regex } from '../../system/regex.js'
 import type { Stream } from '../../system/streams.js'
 import { dirName } from '../files/file-operations.js'

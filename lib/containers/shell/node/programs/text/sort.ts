@@ -2,9 +2,9 @@
 
 import { compareBytes, upperCase } from '../../system/byte-strings.js'
 import { ProgramError, unsupported, withErrorContext } from '../../system/errors.js'
-import { parseOptions } from '../../system/options.js'
+import { parseOptions } from '../../system/getopt-parser.js'
+import { readLines } from '../../system/input-readers.js'
 import type { Program } from '../../system/process.js'
-import { readLines } from '../../system/readers.js'
 
 interface SortKey {
   readonly flags: string

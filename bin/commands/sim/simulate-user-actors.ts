@@ -1,0 +1,198 @@
+// `kabuki sim FILE` runs a user's system in the simulator, many seeds in parallel, and shrinks the first seed of each distinct failure.
+
+import { availableParallelism } from 'node:os'
+import type { TestCase } from '../../../lib/junit/index.js'
+import { formatDuration } from '../../../lib/runtime/std/index.js'
+import { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
+import { hasSearchPassed, InThreadSeedRunner, type SeedBatch, searchSeeds, shrinkFailure } from '../../../lib/seed-search/index.js'
+import { guidedRunsPerSeedDefault, type SystemSeedResult, seedPoolUrl, systemSeedModuleUrlOf } from '../../../lib/simulation/node/index.js'
+import { formatSteps, parseSteps, validateSteps } from '../../../lib/user-actors/fault-steps/index.js'
+import { durationMsMax, forMsMin, type LoadedSystem, loadSystem, parseFaultsFlag } from '../../../lib/user-actors/index.js'
+import { compile, importCompiled } from '../../../lib/user-actors/node/index.js'
+import { computeSearchBounds, findUnusedHandlers } from '../../../lib/user-actors/search/index.js'
+import { isFailing, type RunOptions, type SimCase } from '../../../lib/workloads/index.js'
+import { TraceFile } from '../../format/trace-file.js'
+import { withNpxPrefix, write } from '../../output.js'
+import { Progress } from '../../progress.js'
+import type { SimOutcome } from './junit.js'
+import { formatSearchJson, type SimOptions, shrunkSeedsMax, trackSearchProgress } from './sim.js'
+import type { SearchCoverage } from './user-actors-coverage.js'
+import { type GuidedSearchReport, type SearchSession, searchSystem } from './user-actors-search.js'
+import { formatSystemSummary, replayCommandsOf, type SystemFailureReport, type SystemSearchResult } from './user-actors-summary.js'
+
+const seedsDefault = 1_000
+/** Guided runs get a larger shrink budget, because they are short and their steps are harder to remove. */
+const guidedShrinkFactor = 20
+const seedMax = 2 ** 32 - 1
+
+/** Options that only built-in workloads have, each with the reason. */
+const builtInOnlyOptions = {
+  workload: 'the file defines what runs',
+  clients: 'the file defines its clients',
+  watchers: 'the file defines its clients',
+  operations: 'the file defines what its clients do',
+  out: 'only --trace and --junit write files',
+  record: 'save the output of -o json instead'
+}
+
+export async function simSystem(file: string, options: SimOptions, isSpecified: (option: string) => boolean): Promise<SimOutcome> {
+  const batch = planBatch(file, options, isSpecified)
+  const text = compile(file)
+  const system = loadSystem(await importCompiled(text))
+  const rejection = validateSteps(parseSteps(batch.options.steps ?? ''), system.addresses)
+  if (rejection !== undefined) throw new Error(rejection)
+  const guidedRuns = guidedRunsOf(system, batch, options)
+  const module = systemSeedModuleUrlOf(text)
+  const threads = Math.min(options.jobs ?? availableParallelism(), batch.seeds.length + guidedRuns)
+  const pool = new SeedPool({ threads, worker: seedPoolUrl })
+  const progress = new Progress()
+  const { reportProgress, isStopped } = trackSearchProgress(progress)
+  const session: SearchSession = { pool, module, system, batch, progress, isStopped, executedHandlers: new Set() }
+  try {
+    const listsSeeds = options.output === 'json' || options.junit !== undefined
+    const { found: searchResult, search } =
+      options.trace === undefined
+        ? await searchSystem(session, reportProgress, { guidedRuns, shrinkRuns: guidedShrinkFactor * options.shrink, listsSeeds })
+        : { found: await runWithTrace(options.trace, module, batch), search: undefined }
+    const [{ results = [] } = {}] = searchResult.lots
+    for (const result of results) moveExecutedHandlers(result, session.executedHandlers)
+    const failureReports: SystemFailureReport[] = []
+    for (const result of distinctFailures(searchResult))
+      failureReports.push(await explainFailure(pool, module, system, { ...batch, result }, options.shrink, progress))
+    const isSinglePassingSeed = batch.seeds.length === 1 && failureReports.length === 0 && results.length === 1 && search === undefined
+    const request = { options: batch.options, history: true }
+    const singleResult = isSinglePassingSeed ? await pool.run<SystemSeedResult>({ module, seed: options.seed, order: request }) : undefined
+    progress.end()
+    const coverage = { search, unusedHandlers: findUnusedHandlers(system, session.executedHandlers) }
+    const ok = hasSearchPassed(searchResult) && search?.told === undefined
+    write(
+      options.output === 'json'
+        ? systemJson(searchResult, failureReports, coverage, ok)
+        : formatSystemSummary(searchResult, failureReports, singleResult, coverage)
+    )
+    if (!ok) process.exitCode = 1
+    return {
+      searchResult,
+      failureReports,
+      cases: search === undefined ? [] : [searchCase(file, search)],
+      commandOf: seedCase => replayCommandsOf(seedCase).repeat
+    }
+  } finally {
+    await pool.close()
+  }
+}
+
+/** Handler coverage is reported for the whole search, so it is removed from each seed's result. */
+function moveExecutedHandlers(result: SystemSeedResult, executedHandlers: Set<string>): void {
+  for (const handler of result.ran ?? []) executedHandlers.add(handler)
+  result.ran = undefined
+}
+
+function systemJson(
+  searchResult: SystemSearchResult,
+  failureReports: readonly SystemFailureReport[],
+  { search, unusedHandlers }: SearchCoverage,
+  ok: boolean
+): string {
+  const all = search?.told === undefined ? failureReports : [...failureReports, search.told]
+  return formatSearchJson(searchResult, all, {
+    ok,
+    search: search && { ...search, told: undefined, ok: search.told === undefined },
+    unusedHandlers
+  })
+}
+
+function searchCase(file: string, { told: report }: GuidedSearchReport): TestCase {
+  const attributes = { classname: file, name: 'guided search' }
+  if (report === undefined) return { attributes, result: 'passed' }
+  const { guarantee = 'the same seed gives the same run', excerpt = '' } = report.failure ?? {}
+  const story = report.story?.map(({ text }) => text) ?? []
+  const text = [`repeat it:${withNpxPrefix(` ${report.repeat}`)}`, ...story, `violated: ${guarantee}`, excerpt].join('\n')
+  return { attributes, result: 'failure', message: guarantee, text }
+}
+
+function guidedRunsOf(system: LoadedSystem, { seeds, options: runOptions }: SeedBatch<string>, options: SimOptions): number {
+  const replayFlag = (['strikes', 'steps', 'trace'] as const).find(name => options[name] !== undefined)
+  const canTargetEvents = computeSearchBounds(system, 0, runOptions).actions.length > 0
+  if (options.search === undefined)
+    return replayFlag === undefined && canTargetEvents && seeds.length > 1 ? guidedRunsPerSeedDefault * seeds.length : 0
+  if (options.search > 0 && replayFlag !== undefined) throw new Error(`--search chooses its own runs: use it without --${replayFlag}`)
+  if (options.search > 0 && !canTargetEvents)
+    throw new Error('--search needs one of the faults kill, pause, cut, lose, duplicate and reorder')
+  return options.search
+}
+
+function planBatch(file: string, options: SimOptions, isSpecified: (option: string) => boolean): SeedBatch<string> {
+  for (const [name, reason] of Object.entries(builtInOnlyOptions))
+    if (isSpecified(name)) throw new Error(`--${name} only applies to built-in workloads, not to ${file}: ${reason}`)
+  const { seed, for: forMs, strikes, steps, trace, twice } = options
+  const { seeds = ['seed', 'strikes', 'steps', 'trace'].some(isSpecified) ? 1 : seedsDefault } = options
+  if (trace !== undefined && (seeds > 1 || twice > 0)) throw new Error('--trace records a single run: choose one with --seed')
+  if (steps === '') throw new Error('--steps is empty: copy the steps from a report, or leave the flag out')
+  if (seed + seeds - 1 > seedMax) throw new Error(`the highest seed is ${seedMax}: start with a smaller --seed`)
+  if (forMs !== undefined && (forMs < forMsMin || forMs > durationMsMax))
+    throw new Error(`--for must be from ${forMsMin}ms to ${formatDuration(durationMsMax)}; to run without faults, use --faults none`)
+  const faults = parseFaultsFlag(options.faults)
+  const runOptions: RunOptions = {
+    ...(forMs !== undefined && { forMs }),
+    ...(faults && { faults }),
+    ...(strikes && { strikes }),
+    ...(steps && { steps: formatSteps(parseSteps(steps)) })
+  }
+  return {
+    workload: file,
+    seeds: Array.from({ length: seeds }, (_, index) => seed + index),
+    twice: Math.min(twice, seeds),
+    options: runOptions
+  }
+}
+
+/** Runs the seed in the current thread, because this thread writes the trace file. */
+async function runWithTrace(file: string, module: string, batch: SeedBatch<string>): Promise<SystemSearchResult> {
+  const trace = new TraceFile(file, replayCommandsOf({ ...batch, seed: batch.seeds[0] as number }).repeat)
+  const searchResult: SystemSearchResult = await searchSeeds(
+    new InThreadSeedRunner(() => {}, trace.observer),
+    () => module,
+    [batch],
+    () => {}
+  )
+  const failure = searchResult.lots[0]?.results[0]?.failure
+  if (failure !== undefined) trace.write({ what: 'verdict', ...failure })
+  trace.close()
+  return searchResult
+}
+
+function distinctFailures({ lots }: SystemSearchResult): SystemSeedResult[] {
+  const failing = lots.flatMap(({ results }) => results.filter(result => isFailing(result) && result.failure !== undefined))
+  const isFirst = (candidate: SystemSeedResult): boolean =>
+    failing.find(({ failure }) => failure?.guarantee === candidate.failure?.guarantee) === candidate
+  return failing.filter(isFirst).slice(0, shrunkSeedsMax)
+}
+
+async function explainFailure(
+  pool: SeedPool,
+  module: string,
+  { forMs }: LoadedSystem,
+  { workload, options, result }: SeedBatch<string> & { readonly result: SystemSeedResult },
+  runsMax: number,
+  progress: Progress
+): Promise<SystemFailureReport> {
+  const original: SimCase<string> = { workload, seed: result.seed, options }
+  const reportProgress = (runs: number): void => progress.update(`seed ${result.seed} fails; shrinking: run ${runs} of at most ${runsMax}`)
+  const sizeOf = ({ strikes }: SystemSeedResult) => ({
+    strikes: strikes.flatMap(({ number }) => number || []),
+    clients: 0,
+    watchers: 0,
+    operations: 0
+  })
+  // A replay with `--steps` is not shrunk again, because its steps refer to events of the exact run.
+  const shrunk = result.isHung
+    ? { case: original, trial: { fails: true, ...sizeOf(result) }, finalResult: result, runs: 0, isDone: false }
+    : await shrinkFailure(pool, module, { case: original, result }, options.steps === undefined ? runsMax : 0, reportProgress, {
+        forMs,
+        forMsMin,
+        sizeOf
+      })
+  const { failure, strikes, story } = shrunk.finalResult
+  return { original, shrunk, files: [], failure, strikes, ...(story && { story }), ...replayCommandsOf(shrunk.case, shrunk.finalResult) }
+}

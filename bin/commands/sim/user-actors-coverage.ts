@@ -1,0 +1,31 @@
+// Reports what a search of a user's system covered, so that a pass is not mistaken for a proof.
+
+import { firstNames, formatCount, formatDuration, wrapText } from '../../../lib/runtime/std/index.js'
+import type { UnusedHandlers } from '../../../lib/user-actors/search/index.js'
+import type { GuidedSearchReport } from './user-actors-search.js'
+
+export interface SearchCoverage {
+  /** Undefined if there was no guided search. */
+  readonly search: GuidedSearchReport | undefined
+  readonly unusedHandlers: readonly UnusedHandlers[]
+}
+
+const width = 78
+const namesMax = 3
+
+export const searchLine = ({ runs, steps, tookMs }: GuidedSearchReport): string =>
+  `guided search: ${formatCount(runs, 'run')}, ${formatCount(steps, 'aimed fault')} in ${formatDuration(tookMs)}`
+
+export function coverageLines({ search, unusedHandlers }: SearchCoverage): string[] {
+  const unused = unusedHandlers.map(({ actors, handlers }) => `Never ran in ${firstNames(actors, namesMax)}: ${handlers.join(', ')}.`)
+  const texts = [...(unused.length === 0 ? ['Every handler and timer ran.'] : unused), statesText(search)]
+  return texts.flatMap(text => wrapText(text, width).split('\n'))
+}
+
+function statesText(search: GuidedSearchReport | undefined): string {
+  if (search === undefined) return 'Faults came only at random times, which misses bugs that need precise timing.'
+  const { runsPlanned, states, lateStates } = search
+  const reached = `The search reached ${formatCount(states, 'distinct state')}`
+  if (lateStates === 0) return `${reached}, none of them in the last tenth of its runs.`
+  return `${reached}, ${lateStates} of them in the last tenth of its runs. New states were still appearing: \`--search ${4 * runsPlanned}\` goes further.`
+}

@@ -1,0 +1,172 @@
+// Formats the results of a search of a user's system as text.
+
+import { quoteShellArg } from '../../../lib/cluster/index.js'
+import { formatLink } from '../../../lib/dashboard/playground/index.js'
+import { formatCount, formatDuration } from '../../../lib/runtime/std/index.js'
+import { type BatchResult, hasSearchPassed, type SearchResult } from '../../../lib/seed-search/index.js'
+import type { SystemSeedResult } from '../../../lib/simulation/node/index.js'
+import { actorRulesGuarantee } from '../../../lib/user-actors/index.js'
+import { isFailing, replayFlagsOf, type SimCase } from '../../../lib/workloads/index.js'
+import { failureLines, type LogLine, timelineLines } from '../../format/user-actors-failure.js'
+import { withNpxPrefix } from '../../output.js'
+import { type FailureReport, seedsText } from './summary.js'
+import { coverageLines, type SearchCoverage, searchLine } from './user-actors-coverage.js'
+import type { GuidedSearchReport } from './user-actors-search.js'
+
+export type SystemSearchResult = SearchResult<string, SystemSeedResult>
+export type SystemFailureReport = FailureReport<string, SystemSeedResult> &
+  Pick<SystemSeedResult, 'failure' | 'strikes' | 'story'> &
+  ReplayCommands
+
+interface ReplayCommands {
+  readonly repeat: string
+  /** Undefined if the run has too many faults for a link. */
+  readonly playground: string | undefined
+}
+
+/** How many log lines to show before a failure, when many seeds ran and when only one ran. */
+const logsShownMax = { many: 8, alone: 200 }
+
+/** The playground link opens at the moment of the failure, if there is one. */
+export function replayCommandsOf(seedCase: SimCase<string>, result?: SystemSeedResult): ReplayCommands {
+  const file = quoteShellArg(seedCase.workload)
+  const actions = result?.strikes.map(({ atUs, deed }) => ({ atUs, deed })) ?? []
+  const link = formatLink({
+    seed: seedCase.seed,
+    deeds: actions,
+    ...(seedCase.options.steps && { steps: seedCase.options.steps }),
+    ...(result?.failure && { at: { atUs: result.failure.atUs }, view: 'messages' })
+  })
+  return {
+    repeat: `kabuki sim ${file} ${replayFlagsOf(seedCase)}`,
+    playground: link && `kabuki playground ${file} ${quoteShellArg(`#${link}`)}`
+  }
+}
+
+/** `singleResult` is set only if a single seed was requested and it passed. */
+export function formatSystemSummary(
+  searchResult: SystemSearchResult,
+  failureReports: readonly SystemFailureReport[],
+  singleResult: SystemSeedResult | undefined,
+  coverage: SearchCoverage
+): string {
+  const { search } = coverage
+  const outcome = searchResult.lots[0] as BatchResult<string, SystemSeedResult>
+  const { lot: batch, results, crashed } = outcome
+  const count = results.length + crashed.length
+  const sum = (select: (result: SystemSeedResult) => number): number => results.reduce((all, result) => all + select(result), 0)
+  const [faults, operations] = [sum(countFaults), sum(outcome => outcome.operations)]
+  const activity = `${formatCount(faults, 'fault')}${operations === 0 ? '' : `, ${formatCount(operations, 'operation')}`}`
+  const lines = [
+    `${batch.workload}: ${seedsText(count)}, ${activity}, ${formatDuration(searchResult.virtualMs)} of virtual time in ${formatDuration(searchResult.tookMs)}`
+  ]
+  const logsMax = batch.seeds.length === 1 ? logsShownMax.alone : logsShownMax.many
+  if (search !== undefined) lines.push(searchLine(search))
+  for (const report of failureReports) lines.push('', ...failureReportLines(report, outcome, logsMax))
+  if (search?.told !== undefined) lines.push('', ...guidedLines(search.told))
+  if (singleResult !== undefined) {
+    const commands = replayCommandsOf({ ...batch, seed: singleResult.seed }, singleResult)
+    lines.push(
+      '',
+      ...timelineLines(singleResult.strikes, logsOf(singleResult, logsMax), singleResult.story),
+      ...missedLines(singleResult),
+      ...commandLines(commands).slice(1)
+    )
+  }
+  const isPass = hasSearchPassed(searchResult) && search?.told === undefined
+  lines.push(
+    ...inconclusiveLines(outcome),
+    ...(isPass && singleResult === undefined ? ['', ...coverageLines(coverage)] : []),
+    '',
+    verdictOf(searchResult, outcome, search)
+  )
+  if (isPass && singleResult === undefined) lines.push('This is not a proof: a run that was not tried may still fail.')
+  return `${lines.join('\n')}\n`
+}
+
+const countFaults = ({ strikes, story = [] }: SystemSeedResult): number =>
+  strikes.filter(({ number }) => number > 0).length + story.filter(({ isFault }) => isFault).length
+
+function failureReportLines(report: SystemFailureReport, { results }: BatchResult<string, SystemSeedResult>, logsMax: number): string[] {
+  const { original, shrunk, failure, strikes } = report
+  if (failure === undefined) return [`Seed ${original.seed} failed, but passed when it ran again: the system is not deterministic.`]
+  const sameFailureCount = results.filter(result => result.failure?.guarantee === failure.guarantee).length
+  const subject =
+    sameFailureCount > 1 && failure.guarantee !== actorRulesGuarantee
+      ? `${sameFailureCount} seeds fail this way. Seed ${original.seed}`
+      : `Seed ${original.seed} fails`
+  const isSmaller = JSON.stringify(shrunk.case) !== JSON.stringify(original)
+  const shrinkNote = isSmaller ? `, shrunk in ${formatCount(shrunk.runs, 'run')}${shrunk.isDone ? '' : ' (--shrink allows more)'}` : ''
+  return [
+    `${subject}${shrinkNote}:`,
+    ...failureLines(failure, strikes, logsOf(shrunk.finalResult, logsMax), report.story),
+    ...commandLines(report)
+  ]
+}
+
+function guidedLines(report: SystemFailureReport): string[] {
+  const { shrunk, failure, strikes, story } = report
+  if (failure === undefined)
+    return ['A guided run failed, but passed when it ran again: the system is not deterministic.', ...commandLines(report)]
+  const shrinkNote =
+    shrunk.runs === 0 ? '' : `, shrunk in ${formatCount(shrunk.runs, 'run')}${shrunk.isDone ? '' : ' (--shrink allows more)'}`
+  return [
+    `A guided run fails${shrinkNote}:`,
+    ...failureLines(failure, strikes, logsOf(shrunk.finalResult, logsShownMax.many), story),
+    ...commandLines(report)
+  ]
+}
+
+/** After a change to the code, a replay may pass only because it no longer tests the same thing. */
+function missedLines({ stepsMissed }: SystemSeedResult): string[] {
+  if (stepsMissed === undefined) return []
+  const missed =
+    stepsMissed === 0 ? [] : [`${formatCount(stepsMissed, 'step')} never met ${stepsMissed === 1 ? 'its event' : 'their events'}.`]
+  return [...missed, 'Steps hit other events once the code changes. To check a fix, search again.']
+}
+
+function logsOf({ logs = [], failure }: SystemSeedResult, linesMax: number): LogLine[] {
+  const before = logs.filter(({ atUs }) => failure === undefined || atUs <= failure.atUs)
+  const lines = before.slice(-linesMax).map(({ atUs, address, fields }) => ({ atUs, text: `${address}: ${fields.text}` }))
+  const omitted = before.length - lines.length
+  return omitted === 0
+    ? lines
+    : [{ atUs: before[omitted - 1]?.atUs ?? 0, text: `(${formatCount(omitted, 'earlier log line')} omitted)` }, ...lines]
+}
+
+const commandLines = ({ repeat, playground }: ReplayCommands): string[] => [
+  `repeat it:     ${formatCommand(repeat)}`,
+  `see it happen: ${playground === undefined ? 'too many faults for a link: add --trace FILE and open that file' : formatCommand(playground)}`
+]
+
+/** Reports the first seed that was undecided, the first that was not deterministic, and the first that crashed. */
+function inconclusiveLines({ lot: batch, results, crashed }: BatchResult<string, SystemSeedResult>): string[] {
+  const repeat = (seed: number): string => `repeat it:     ${formatCommand(replayCommandsOf({ ...batch, seed }).repeat)}`
+  const unknown = results.filter(result => result.unknown !== undefined)
+  const differing = results.find(({ violations, failure }) => violations.length > (failure === undefined ? 0 : 1))
+  const [first] = unknown
+  const [crash] = crashed
+  return [
+    ...(first === undefined ? [] : ['', `Undecided in ${seedsText(unknown.length)}: ${first.unknown}.`]),
+    ...(first === undefined || unknown.length === results.length ? [] : [repeat(first.seed)]),
+    ...(differing === undefined ? [] : ['', `Seed ${differing.seed} gave two different runs: the system is not deterministic.`]),
+    ...(crash === undefined ? [] : ['', `Seed ${crash.seed} has no verdict: ${crash.error.split('\n')[0]}`, repeat(crash.seed)])
+  ]
+}
+
+function verdictOf(
+  searchResult: SystemSearchResult,
+  { lot: batch, results, crashed }: BatchResult<string, SystemSeedResult>,
+  search: GuidedSearchReport | undefined
+): string {
+  const count = results.length + crashed.length
+  const isEarly = count < batch.seeds.length || (search !== undefined && search.runs < search.runsPlanned)
+  const planned = `${batch.seeds.length} seeds${search === undefined ? '' : ` and ${search.runsPlanned} guided runs`}`
+  const stopped = isEarly ? `${search === undefined ? ' ' : '\n'}The search stopped early; ${planned} were planned.` : ''
+  if (!hasSearchPassed(searchResult))
+    return `Failed: ${results.filter(isFailing).length + crashed.length} of ${seedsText(count)} did not pass.${stopped}`
+  if (search?.told !== undefined) return `Failed: ${seedsText(count)} passed, but guided run ${search.runs} did not.`
+  return `No invariant was violated in ${seedsText(count)}${search === undefined ? '' : ` and ${formatCount(search.runs, 'guided run')}`}.${stopped}`
+}
+
+const formatCommand = (command: string): string => withNpxPrefix(` ${command}`).trim()

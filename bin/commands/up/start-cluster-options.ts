@@ -1,0 +1,97 @@
+// Parses the options of `startCluster` as flags of `kabuki up`, so that both validate alike and give the same errors.
+
+import { fileURLToPath } from 'node:url'
+import { Command } from 'commander'
+import type { ClusterOptions } from '../../../lib/cluster/index.js'
+import { gatesOf } from '../../../lib/kubernetes/feature-gates/index.js'
+import { getOwn } from '../../../lib/runtime/std/index.js'
+import type { StartOptions } from '../../../lib/testing/index.js'
+import { type ClusterConfig, defaultClusterConfig } from '../../../lib/topology/index.js'
+import { formatUsageError } from '../../output.js'
+import { addOptions } from './definition.js'
+import { clusterOptionsOf, type UpOptions } from './options.js'
+
+/** These options have no flag, because they are data or only for tests. They are passed through. */
+const passThroughOptions = [
+  'historyMs',
+  'podDelayMs',
+  'threads',
+  'loopbackPods',
+  'allowsAll',
+  'disabledAdmissionPlugins',
+  'settings',
+  'listedTokens',
+  'etcd',
+  'schedulerConfiguration',
+  'schedulerPlugins'
+] as const satisfies readonly (keyof StartOptions)[]
+
+const flagOf: Readonly<Record<string, string>> = {
+  nodeGraceMs: 'node-grace',
+  podManifests: 'pod-manifest-path',
+  manifestUrlHeaders: 'manifest-url-header',
+  kubeletRoot: 'kubelet-root-dir',
+  serviceCidr: 'service-cluster-ip-range',
+  admissionPlugins: 'enable-admission-plugins'
+}
+
+const commandOnlyFlags = ['detach', 'output', 'ephemeral']
+
+export async function readStartOptions({ flags = [], images = [], mounts = [], ...options }: StartOptions): Promise<ClusterOptions> {
+  if (!Array.isArray(mounts) || mounts.some(mount => typeof mount !== 'string'))
+    throw new Error("mounts must be an array of strings, such as ['./src:/src:ro']")
+  const passedThrough = Object.fromEntries(passThroughOptions.flatMap(name => (options[name] === undefined ? [] : [[name, options[name]]])))
+  const flagOptions = Object.entries(options).filter(([name]) => !Object.hasOwn(passedThrough, name))
+  const args = [
+    ...flagOptions.flatMap(([name, value]) => toArgs(name, value)),
+    ...images.flatMap(image => ('command' in image ? [] : imageArg(image))),
+    ...mounts.map(mount => `--mount=${mount}`),
+    ...flags
+  ]
+  const { podDelayMs = 0 } = options
+  if (!(Number.isFinite(podDelayMs) && podDelayMs >= 0)) throw new Error(`podDelayMs must be a number of milliseconds, not ${podDelayMs}`)
+  const parsed = await clusterOptionsOf(parse(args))
+  if (options.schedulerConfiguration !== undefined) await validateSchedulerConfig(options, parsed)
+  if (parsed.schedulers === 0 && (options.schedulerConfiguration !== undefined || (options.schedulerPlugins ?? []).length > 0))
+    throw new Error('schedulerConfiguration and schedulerPlugins configure the scheduler, which schedulers: 0 turns off')
+  return { ...parsed, ...passedThrough }
+}
+
+async function validateSchedulerConfig(
+  { schedulerConfiguration, schedulerPlugins = [] }: StartOptions,
+  cluster: ClusterOptions
+): Promise<void> {
+  const { parseSchedulerSettings } = await import('../../../lib/kubernetes/scheduler/index.js')
+  const parsed = parseSchedulerSettings(schedulerConfiguration, schedulerPlugins, gatesOf(cluster))
+  if (!parsed.ok) throw new Error(`schedulerConfiguration: ${parsed.errors.join('; ')}`)
+}
+
+function parse(args: readonly string[]): UpOptions {
+  const command = new Command('startCluster').helpOption(false).exitOverride()
+  command.configureOutput({ writeErr: () => undefined })
+  addOptions(command)
+  for (const [name, value] of Object.entries({ nodes: 1, stores: 1, pagePort: undefined }))
+    command.setOptionValueWithSource(name, value, 'default')
+  try {
+    command.parse(args, { from: 'user' })
+  } catch (error) {
+    throw new Error(formatUsageError((error as Error).message.replace(/^error: /, '').replaceAll('\n', ' ')))
+  }
+  const other = commandOnlyFlags.find(name => command.getOptionValueSource(name) === 'cli')
+  if (other !== undefined) throw new Error(`--${other} only applies to the kabuki command, not to startCluster`)
+  return { ...command.opts<UpOptions>(), ephemeral: command.getOptionValueSource('dataDir') === 'default' }
+}
+
+function toArgs(name: string, value: unknown): readonly string[] {
+  const flag = `--${getOwn(flagOf, name) ?? name.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)}`
+  const isDefault = !value && value === defaultClusterConfig[name as keyof ClusterConfig] // A default of 0, false or '' needs no flag.
+  if (value === undefined || isDefault) return []
+  if (value === true) return [flag]
+  if (name === 'nodeGraceMs') return [`${flag}=${value}ms`]
+  if (typeof value !== 'object' || value === null) return [`${flag}=${value}`]
+  const items = Array.isArray(value) ? value : Object.entries(value).map(([key, isOn]) => `${key}=${isOn}`)
+  return items.length === 0 && name !== 'controllers' ? [] : [`${flag}=${items.join(',')}`]
+}
+
+const imageArg = ({ name, url }: { readonly name: string; readonly url: string }): string =>
+  `--image=${name}=${url.startsWith('file:') ? fileURLToPath(url) : url}`

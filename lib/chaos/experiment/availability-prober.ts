@@ -1,0 +1,154 @@
+// Calls a Service or the API at a steady rate, without waiting for earlier calls, and counts the responses.
+
+import { faultKindOf } from '../../faults/index.js'
+import {
+  failedCall,
+  inFlightCallsMax,
+  OutageTracker,
+  type ProbeCallResult,
+  pauseWarnings,
+  probeIntervalMs,
+  withBaseline
+} from '../probe/index.js'
+import { type ApiCall, awaitResult, type ExperimentHost, sleep, type Task } from './cluster-interface.js'
+import type { ObjectSelection } from './expected-condition.js'
+import type { ActionStep, ProbeWithBounds } from './experiment.js'
+import type { Disruption } from './step-executor.js'
+import { isBounded } from './value-parsers.js'
+
+/** The ConfigMap that the `api/write` probe writes to. It is deleted at the end of the run. */
+export const probeObject: ObjectSelection = {
+  path: '',
+  resource: 'configmaps',
+  name: 'kabuki-probe',
+  namespace: 'kube-system',
+  selector: ''
+}
+
+/** The state of the experiment run that a prober needs. */
+export interface ProberRunState {
+  /** The start of the run, on the host's clock. */
+  readonly startedMs: number
+  readonly disruptions: readonly Disruption[]
+  isFinished(): boolean
+}
+
+export class ExperimentProber {
+  readonly probe: ProbeWithBounds
+  readonly stats: OutageTracker
+  readonly #host: ExperimentHost
+  readonly #activeDisruptions = new Map<Disruption, (endedMs: number) => void>()
+  /** How many of the disruptions have been recorded in the statistics. */
+  #recordedCount = 0
+  #writes = 0
+  #target: ProbeWithBounds['call']
+
+  constructor(host: ExperimentHost, probe: ProbeWithBounds) {
+    this.#host = host
+    this.probe = probe
+    this.stats = new OutageTracker(probe.everyMs)
+    this.#target = probe.call
+  }
+
+  /** Makes a call that is not counted. If it succeeds, later calls are compared with it. */
+  *takeBaseline(): Task<ProbeCallResult> {
+    const response = yield* this.#call()
+    if (!response.isAnswered || typeof this.#target === 'string') return response
+    this.#target = withBaseline(this.#target, response)
+    this.stats.observe(response)
+    return response
+  }
+
+  /** Returns warnings about what the probe could not detect in a run with these steps. */
+  warnings(steps: readonly ActionStep[]): string[] {
+    const { name, call, latencyMs } = this.probe
+    const warnings = [...this.stats.report().warnings]
+    const actions = steps.flatMap(step => (step.verb === 'fault' ? [step.fault.action] : []))
+    if (typeof call !== 'string') warnings.push(...pauseWarnings(call, actions))
+    if (this.#host.name === 'simulator') {
+      const mayChange = steps.some(({ verb }) => verb === 'apply' || verb === 'patch')
+      if (typeof call !== 'string' && (mayChange || call.path !== '/' || (call.statuses ?? call.body) !== undefined))
+        warnings.push('the simulator runs no server, so it did not check the port, path, status or body: run it on threads too')
+      if (latencyMs.some(({ bounds }) => isBounded(bounds)))
+        warnings.push('latency in the simulator does not include the time that a server computes: run it on threads too')
+    }
+    return warnings.map(warning => `${name}: ${warning}`)
+  }
+
+  *#call(): Task<ProbeCallResult> {
+    const call = this.#target
+    const { path, timeoutMs } = this.probe
+    if (typeof call !== 'string') return yield* awaitResult(this.#host.probe(call), `${path}.call`)
+    const request: ApiCall = call === 'api/read' ? { method: 'GET', path: '/api/v1/namespaces/default' } : this.#nextWriteRequest()
+    const startedMs = this.#host.nowMs()
+    const response = yield* awaitResult(this.#host.request(request, timeoutMs))
+    const tookMs = Math.min(timeoutMs, this.#host.nowMs() - startedMs)
+    if (response.ok) return { isAnswered: true, why: '', tookMs }
+    return { ...failedCall(response.error.message), ...(tookMs >= timeoutMs - 1 && { tookMs }) }
+  }
+
+  /** Makes calls until the run is over, and then waits for the outstanding responses. */
+  *run({ startedMs, isFinished, disruptions }: ProberRunState): Task<boolean> {
+    const pendingCalls: { readonly atMs: number; readonly task: Task<ProbeCallResult>; response?: ProbeCallResult | undefined }[] = []
+    for (let dueMs = 0; pendingCalls.length > 0 || !isFinished(); yield) {
+      const atMs = Math.round(this.#host.nowMs() - startedMs)
+      if (atMs >= dueMs && !isFinished()) {
+        if (pendingCalls.filter(({ response }) => response === undefined).length < inFlightCallsMax)
+          pendingCalls.push({ atMs, task: this.#call() })
+        dueMs = atMs - (atMs % this.probe.everyMs) + this.probe.everyMs
+      }
+      for (const call of pendingCalls) call.response ??= call.task.next().value ?? undefined
+      // A call is attributed to a fault when the call is recorded, so the faults must be recorded first.
+      while (this.#recordedCount < disruptions.length && disruptions[this.#recordedCount]?.response?.done !== false)
+        this.#recordDisruption(disruptions[this.#recordedCount++] as Disruption, startedMs)
+      for (
+        let [first] = pendingCalls;
+        first?.response !== undefined && this.#recordedCount === disruptions.length;
+        [first] = pendingCalls
+      ) {
+        this.stats.recordCall(first.atMs, first.response)
+        pendingCalls.shift()
+      }
+    }
+    return true
+  }
+
+  /** Polls the active faults, and records in the statistics when each one ends. */
+  *trackFaultEnds({ startedMs, isFinished }: ProberRunState): Task<boolean> {
+    for (; !isFinished(); yield* sleep(this.#host, probeIntervalMs)) {
+      const active = [...this.#activeDisruptions]
+      if (active.length === 0) continue
+      const { faults } = yield* awaitResult(this.#host.faults())
+      for (const [disruption, end] of active) {
+        if (disruption.response === undefined ? !disruption.isFinished : faults.some(({ id }) => id === disruption.response.value?.id))
+          continue
+        end(Math.round(this.#host.nowMs() - startedMs))
+        this.#activeDisruptions.delete(disruption)
+      }
+    }
+    return true
+  }
+
+  #recordDisruption(disruption: Disruption, startedMs: number): void {
+    const { step, atMs, response } = disruption
+    if (step.verb === 'fault' && (response?.value === undefined || faultKindOf(step.fault).endsFaults === true)) return
+    // A Service keeps working without the control plane, but the API does not, so only Service and pod probes set this flag.
+    const isOfControlPlane =
+      typeof this.probe.call !== 'string' && response?.value?.targets.every(name => name.startsWith('control-')) === true
+    this.#activeDisruptions.set(
+      disruption,
+      this.stats.recordFault({ text: step.name, atMs: Math.round(atMs - startedMs), isOfControlPlane })
+    )
+  }
+
+  /** Builds a write with a new value each time, because a write that changes nothing does not reach the store. */
+  #nextWriteRequest(): ApiCall {
+    const { name, namespace } = probeObject
+    return {
+      method: 'PATCH',
+      path: `/api/v1/namespaces/${namespace}/configmaps/${name}?fieldManager=kabuki-probe&force=true`,
+      body: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { call: String(++this.#writes) } },
+      contentType: 'application/apply-patch+yaml'
+    }
+  }
+}

@@ -1,0 +1,86 @@
+// Parses an experiment file.
+//
+// No field is silently ignored. Everything that needs no cluster is validated here, and each error has a line and a
+// path.
+
+import { ConfigReader, isMap } from '../../kubernetes/object/index.js'
+import { lineNumbersByPath, readSettings } from '../../kubernetes/yaml/index.js'
+import { readCluster } from './cluster-field-parser.js'
+import { readCondition } from './expected-condition.js'
+import { assertionsMax, type Experiment, type ExperimentAssertion, ExperimentError, probesMax, withinMsDefault } from './experiment.js'
+import { readProbeWithBounds } from './probe-parser.js'
+import { type FileLoader, StepReader } from './step-parser.js'
+import { readDuration, readMapList } from './value-parsers.js'
+
+const problemsShownMax = 10
+
+/** Clearer messages for common mistakes, where the YAML parser's own error points to nothing visible in the line. */
+const invisibleYamlMistakes = [
+  [/^ *\t/, 'this line is indented with a tab: YAML allows only spaces'],
+  [/^```/, 'this line is a Markdown code fence: remove it'],
+  [/\u00a0/, 'this line has a no-break space, perhaps copied from a web page: use a normal space']
+] as const
+
+/** Parses and validates an experiment. Throws an `ExperimentError` if it is invalid. */
+export function readExperiment(file: string, text: string, load: FileLoader): Experiment {
+  const fields = new ConfigReader(parseDocument(file, text))
+  const lines = lineNumbersByPath(text)
+  const lineOf = (path: string): number => nearestLine(lines, path)
+  const reader = new StepReader(load)
+  const experiment: Experiment = {
+    file,
+    question: fields.text('question').trim(),
+    answer: fields.text('answer').trim(),
+    seed: fields.has('seed') ? fields.whole('seed', 0, { min: 0, max: 2 ** 32 - 1 }) : undefined,
+    cluster: fields.has('cluster') ? readCluster(fields.map('cluster')) : undefined,
+    manifests: reader.manifests(fields, 'manifests'),
+    probes: readMapList(fields, 'probes', probesMax).map(readProbeWithBounds),
+    always: readMapList(fields, 'always', assertionsMax).map(readAssertion),
+    steps: reader.steps(fields, 'steps'),
+    eventually: readMapList(fields, 'eventually', assertionsMax).map(assertion => ({
+      withinMs: readDuration(assertion, 'within') ?? withinMsDefault,
+      ...readAssertion(assertion)
+    })),
+    lineOf
+  }
+  fields.endWithChoices()
+  const { seed = experiment.cluster?.seed } = experiment
+  if (seed !== (experiment.cluster?.seed ?? seed)) fields.fault('seed', 'differs from the seed in `cluster`: remove one')
+  if (fields.faults.length === 0) return { ...experiment, seed }
+  const problems = fields.faults.map(message => ({ fault: message, line: lineOf(message) })).sort((a, b) => a.line - b.line)
+  const listed = problems.slice(0, problemsShownMax).map(({ fault: message, line }) => `${file}:${line}: ${message}`)
+  throw new ExperimentError(
+    [...listed, ...(problems.length > listed.length ? [`and ${problems.length - listed.length} more`] : [])].join('\n')
+  )
+}
+
+function parseDocument(file: string, text: string): object {
+  let document: unknown
+  try {
+    document = readSettings(text)
+  } catch (error) {
+    const [, line, parserMessage] = /^(?:yaml: )?(?:line (\d+): )?([\s\S]*)$/.exec((error as Error).message) ?? []
+    const sourceLine = text.split(/\r\n?|\n/)[Number(line) - 1] ?? ''
+    const [, cause] = invisibleYamlMistakes.find(([pattern]) => pattern.test(sourceLine)) ?? []
+    throw new ExperimentError(`${file}${line === undefined ? '' : `:${line}`}: ${cause ?? parserMessage}`)
+  }
+  if (!isMap(document)) throw new ExperimentError(`${file}:1: an experiment must be a map with at least \`steps\``)
+  if (document.kind === undefined) return document
+  throw new ExperimentError(`${file}:1: this is a Kubernetes object: name it under \`manifests\` in an experiment`)
+}
+
+/** Returns the line of the field whose path `text` starts with. For a missing field, it returns the line of the enclosing map. */
+function nearestLine(lines: ReadonlyMap<string, number>, text: string): number {
+  for (let end = text.length; end > 0; end--) {
+    const line = end === text.length || '.[:'.includes(text.charAt(end)) ? lines.get(text.slice(0, end)) : undefined
+    if (line !== undefined) return line
+  }
+  return 1
+}
+
+function readAssertion(fields: ConfigReader): ExperimentAssertion {
+  const condition = readCondition(fields)
+  const name = fields.text('name') || condition.text
+  fields.endWithChoices()
+  return { path: fields.path, name, condition }
+}

@@ -1,0 +1,178 @@
+// Parses the steps and manifests of an experiment.
+
+import { FaultError, formatFault, readFault } from '../../faults/index.js'
+import { type ApiObject, type ConfigReader, isMap } from '../../kubernetes/object/index.js'
+import { flattenManifestLists, isManifest, readDocuments } from '../../kubernetes/yaml/index.js'
+import { formatDuration } from '../../runtime/std/index.js'
+import {
+  type ExperimentCondition,
+  formatObjectSelection,
+  type ObjectSelection,
+  readCondition,
+  readObjectName
+} from './expected-condition.js'
+import { depthMax, type ExperimentStep, type Manifest, objectsMax, type StepAction, stepsMax, withinMsDefault } from './experiment.js'
+import { readDuration, readMapList } from './value-parsers.js'
+
+/** Returns the text of a file that the experiment refers to. Throws an error with the reason if it cannot be read. */
+export type FileLoader = (file: string) => string
+
+const verbs = ['fault', 'wait', 'expect', 'clock', 'apply', 'patch', 'delete', 'drain', 'run', 'together', 'steps'] as const
+type Verb = (typeof verbs)[number]
+
+export class StepReader {
+  readonly #load: FileLoader
+  #stepCount = 0
+  #objectCount = 0
+
+  constructor(load: FileLoader) {
+    this.#load = load
+  }
+
+  steps(fields: ConfigReader, key: string, depth = 1): ExperimentStep[] {
+    const errorsBefore = fields.faults.length
+    const list = readMapList(fields, key, stepsMax)
+    if (list.length === 0 && fields.faults.length === errorsBefore) fields.fault(key, 'needs at least one step')
+    if (depth > depthMax) fields.fault(key, `steps can be nested at most ${depthMax} deep`)
+    return depth > depthMax ? [] : list.flatMap(step => this.#readStep(step, depth) ?? [])
+  }
+
+  #readStep(fields: ConfigReader, depth: number): ExperimentStep | undefined {
+    if (++this.#stepCount === stepsMax + 1) fields.fault('', `an experiment can have at most ${stepsMax} steps`)
+    if (this.#stepCount > stepsMax) return undefined
+    const [verb, other] = verbs.filter(name => fields.names.includes(name) && fields.has(name))
+    if (verb === undefined || other !== undefined) {
+      const found = fields.names.length === 0 ? 'is empty' : `has ${fields.names.join(', ')}`
+      fields.fault('', `${found}; a step needs exactly one of ${verbs.join(', ')}`)
+      return undefined
+    }
+    const element = { path: fields.path, name: fields.text('name') }
+    const parsed =
+      verb === 'together' || verb === 'steps' ? { verb, steps: this.steps(fields, verb, depth + 1) } : this.#readAction(fields, verb)
+    fields.endWithChoices()
+    return parsed && { ...element, ...parsed, name: element.name || ('steps' in parsed ? '' : formatAction(parsed)) }
+  }
+
+  #readAction(fields: ConfigReader, verb: Exclude<Verb, 'together' | 'steps'>): StepAction | undefined {
+    const within = (): number => readDuration(fields, 'within') ?? withinMsDefault
+    switch (verb) {
+      case 'fault':
+        return readFaultAction(fields)
+      case 'wait':
+        if (isMap(fields.raw(verb))) return { verb, condition: readConditionAt(fields, verb), withinMs: within() }
+        return { verb: 'sleep', forMs: readDuration(fields, verb) ?? 0 }
+      case 'expect':
+        return { verb, condition: readConditionAt(fields, verb), forMs: readDuration(fields, 'for') ?? 0 }
+      case 'clock':
+        return { verb, byMs: readDuration(fields, verb, 1) ?? 0 }
+      case 'apply':
+        return { verb, manifests: this.manifests(fields, verb) }
+      case 'patch': {
+        const patch = fields.raw('with')
+        if (!isMap(patch)) fields.fault('with', 'must be the fields to change, such as { spec: { replicas: 3 } }')
+        return { verb, object: readSingleObjectName(fields, verb), patch: patch as object }
+      }
+      case 'delete':
+        return { verb, object: readSingleObjectName(fields, verb) }
+      case 'drain':
+        return { verb, node: readNonEmptyText(fields, verb).replace(/^nodes?\//, ''), withinMs: within() }
+      case 'run':
+        return {
+          verb,
+          command: readNonEmptyText(fields, verb),
+          exitCode: fields.whole('exitCode', 0, { min: 0, max: 255 }),
+          withinMs: within()
+        }
+    }
+  }
+
+  /** Reads a field that holds a file name, an inline object, or a list of these. */
+  manifests(fields: ConfigReader, key: string): Manifest[] {
+    const raw = fields.raw(key) ?? []
+    const entries = Array.isArray(raw) ? raw.map((entry, index) => [`${key}[${index}]`, entry] as const) : [[key, raw] as const]
+    return entries.flatMap(([name, entry]) => {
+      if (this.#objectCount > objectsMax) return []
+      try {
+        const objects = typeof entry === 'string' ? this.#loadObjects(entry) : validateManifests([entry])
+        this.#objectCount += objects.length
+        if (this.#objectCount > objectsMax) throw new Error(`an experiment can apply at most ${objectsMax} objects`)
+        return objects.map(object => ({ path: fields.at(name), object }))
+      } catch (error) {
+        fields.fault(name, (error as Error).message)
+        return []
+      }
+    })
+  }
+
+  #loadObjects(file: string): ApiObject[] {
+    const text = this.#load(file)
+    try {
+      return validateManifests(readDocuments(text))
+    } catch (error) {
+      throw new Error(`${file}: ${(error as Error).message.replace(/^yaml: /, '')}`)
+    }
+  }
+}
+
+function validateManifests(documents: readonly unknown[]): ApiObject[] {
+  const objects = flattenManifestLists(documents)
+  const index = objects.findIndex(object => !isManifest(object))
+  if (index >= 0) throw new Error(`${objects.length > 1 ? `object ${index + 1}` : 'an object'} needs apiVersion, kind and metadata.name`)
+  if (objects.length === 0) throw new Error('it contains no objects')
+  return objects as ApiObject[]
+}
+
+function readFaultAction(fields: ConfigReader): StepAction | undefined {
+  try {
+    return { verb: 'fault', fault: readFault(fields.raw('fault')) }
+  } catch (error) {
+    if (!(error instanceof FaultError)) throw error
+    fields.fault(pathInFault(error), error.message)
+    return undefined
+  }
+}
+
+export const pathInFault = ({ path }: FaultError): string =>
+  `fault${path.map(key => (typeof key === 'number' ? `[${key}]` : `.${key}`)).join('')}`
+
+function readConditionAt(fields: ConfigReader, key: string): ExperimentCondition {
+  const conditionFields = fields.map(key)
+  const condition = readCondition(conditionFields)
+  conditionFields.endWithChoices()
+  return condition
+}
+
+function readSingleObjectName(fields: ConfigReader, key: string): ObjectSelection {
+  const object = readObjectName(fields, key)
+  if (object.resource !== '' && object.name === undefined) fields.fault(key, 'must name one object, such as deployment/web')
+  return object
+}
+
+function readNonEmptyText(fields: ConfigReader, key: string): string {
+  if (fields.raw(key) === '') fields.fault(key, 'is empty')
+  return fields.text(key)
+}
+
+function formatAction(action: StepAction): string {
+  switch (action.verb) {
+    case 'fault':
+      return formatFault(action.fault)
+    case 'sleep':
+      return `wait ${formatDuration(action.forMs)}`
+    case 'wait':
+      return `wait for ${action.condition.text}`
+    case 'expect':
+      return `expect ${action.condition.text}${action.forMs > 0 ? ` for ${formatDuration(action.forMs)}` : ''}`
+    case 'clock':
+      return `move the clock by ${formatDuration(action.byMs)}`
+    case 'apply':
+      return `apply ${action.manifests.length} ${action.manifests.length === 1 ? 'object' : 'objects'}`
+    case 'patch':
+    case 'delete':
+      return `${action.verb} ${formatObjectSelection(action.object)}`
+    case 'drain':
+      return `drain ${action.node}`
+    case 'run':
+      return `run ${action.command.trim().replace(/\n[\s\S]*/, ' …')}`
+  }
+}

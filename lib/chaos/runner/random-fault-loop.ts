@@ -1,0 +1,181 @@
+// Injects random faults into a running cluster, round after round. It can also check the API's guarantees and the user's workloads.
+
+import { randomBytes } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { checkProbeBounds } from '../experiment/index.js'
+import { callsMin, pauseWarnings } from '../probe/index.js'
+import { ChaosRound } from './checked-fault-round.js'
+import { readAdminCredentials } from './credentials.js'
+import { LiveFaultInjector } from './fault-injector.js'
+import { hasFaultTarget, isDestructive, type LiveFault, liveFaultKinds, planLiveFaults } from './fault-plan.js'
+import { ChaosRunStats } from './run-stats.js'
+import { type LiveProbe, LiveProber } from './service-availability-prober.js'
+import { faultTargetsOf, fetchClusterStatus, type TargetCluster } from './target-cluster.js'
+import { UserWorkloads, workloadRecoveryGuarantee } from './workload-health-check.js'
+
+export interface LiveRunOptions {
+  readonly target: TargetCluster
+  readonly seed: number
+  readonly forMs: number
+  /** The kinds of fault to inject. The default is every non-destructive kind that has a target in this cluster. */
+  readonly faults: readonly string[] | undefined
+  readonly probes: readonly LiveProbe[]
+  readonly isChecked: boolean
+  /** Aborting this signal makes the run heal all its faults and end. */
+  readonly signal: AbortSignal
+  onProgress(text: string, operations: number): void
+  /** Called when a round has been checked. The round's history is dropped afterwards. */
+  onVerdict(round: ChaosRound, seed: number): void
+  /** Called if a round's namespace could not be removed. This does not affect the verdict. */
+  onCleanupError(error: unknown): void
+}
+
+const roundMs = 60_000
+const statusPollMs = 500
+const initialProbeTimeoutMs = 5_000
+const finalProbeTimeoutMs = 60_000
+
+const serviceRecoveryGuarantee = 'a Service that answered before answers afterwards'
+
+export class LiveRun {
+  readonly violations: { readonly guarantee: string; readonly excerpt: string }[] = []
+  readonly stats = new ChaosRunStats()
+  readonly injector: LiveFaultInjector
+  readonly probers: readonly LiveProber[]
+  readonly workloads: UserWorkloads
+  rounds = 0
+  #startedMs = performance.now()
+  #injectedMs = 0 // The time spent injecting faults in earlier rounds.
+  #injecting = { sinceMs: 0, forMs: 0 }
+  readonly #options: LiveRunOptions
+
+  constructor(options: LiveRunOptions) {
+    this.#options = options
+    const { target, probes } = options
+    const nowMs = (): number => performance.now() - this.#startedMs
+    this.probers = probes.map(probe => new LiveProber(target, probe, nowMs))
+    this.workloads = new UserWorkloads(target)
+    this.injector = new LiveFaultInjector(target, (text, targets) => {
+      const isOfControlPlane = targets.every(name => name.startsWith('control-'))
+      const endCallbacks = this.probers.map(({ stats }) => stats.recordFault({ text, atMs: nowMs(), isOfControlPlane }))
+      return wasRejected => {
+        for (const end of endCallbacks) end(wasRejected ? 'never' : nowMs())
+      }
+    })
+  }
+
+  /** The time spent injecting faults so far, which excludes the checks between rounds. */
+  get injectionTimeMs(): number {
+    const { sinceMs, forMs } = this.#injecting
+    return this.#injectedMs + Math.min(forMs, performance.now() - sinceMs)
+  }
+
+  get warnings(): string[] {
+    const actions = this.injector.attempted.flatMap(({ fault }) => fault?.action ?? [])
+    const probeWarnings = this.probers.flatMap(({ probe, stats }) =>
+      [...stats.report().warnings, ...pauseWarnings(probe.call, actions)].map(warning => `${probe.name}: ${warning}`)
+    )
+    return [...this.injector.warnings, ...probeWarnings]
+  }
+
+  /** Whether the run gives a verdict on the user's workloads. */
+  get isVerdictRequested(): boolean {
+    return this.#options.isChecked || this.probers.length > 0
+  }
+
+  /** The reason why the run cannot give the requested verdict although it found no violation, or undefined. */
+  get undecidedReason(): string | undefined {
+    const { signal, isChecked } = this.#options
+    if (!this.isVerdictRequested || this.violations.length > 0) return undefined
+    if (signal.aborted) return 'stopped before the verdict'
+    if (this.probers.some(({ stats }) => stats.report().calls < callsMin))
+      return 'no verdict: a probe made only one call, so raise --for or lower `every`'
+    return isChecked && this.stats.counts().acknowledged === 0 ? 'no verdict: no write succeeded, so raise --for' : undefined
+  }
+
+  /** Resolves when the time is up, a guarantee is violated, or the signal is aborted. */
+  async run(): Promise<void> {
+    const { forMs, seed, signal } = this.#options
+    const kinds = await this.#resolveFaultKinds()
+    await Promise.all(this.probers.map(prober => prober.waitForResponse(initialProbeTimeoutMs, signal))).catch((error: Error) => {
+      throw new Error(`${error.message}. No faults were injected: a probe must succeed before the first fault`)
+    })
+    if (this.isVerdictRequested) await this.workloads.recordHealthy()
+    this.#startedMs = performance.now()
+    for (const prober of this.probers) prober.start()
+    try {
+      for (let remainingMs = forMs; remainingMs > 0 && !signal.aborted && this.violations.length === 0; remainingMs -= roundMs)
+        await this.#runRound(kinds, Math.min(remainingMs, roundMs), (seed + this.rounds++) >>> 0)
+      await this.#checkWorkloads()
+    } finally {
+      await Promise.all(this.probers.map(prober => prober.stop()))
+    }
+    const checks = signal.aborted ? [] : this.probers.flatMap(({ probe, stats }) => checkProbeBounds(probe, 0, stats.report()))
+    for (const { name, result, detail } of checks) if (result === 'failed') this.violations.push({ guarantee: name, excerpt: detail })
+  }
+
+  async #resolveFaultKinds(): Promise<readonly string[]> {
+    const { target, faults } = this.#options
+    const targets = faultTargetsOf(await fetchClusterStatus(target))
+    const unsupported = faults?.find(name => !hasFaultTarget(name, targets))
+    if (unsupported !== undefined)
+      throw new Error(`this cluster has no store member or no second node for ${unsupported}: remove it from --faults`)
+    return faults ?? liveFaultKinds.filter(name => hasFaultTarget(name, targets) && !isDestructive(name))
+  }
+
+  async #checkWorkloads(): Promise<void> {
+    const { signal, onProgress } = this.#options
+    const problems = await this.workloads.waitForRecovery(signal, text => onProgress(`healed; ${text}`, this.stats.counts().operations))
+    if (problems.length > 0) this.violations.push({ guarantee: workloadRecoveryGuarantee, excerpt: problems.join('\n') })
+    const recordViolation = (error: Error): void =>
+      void this.violations.push({ guarantee: serviceRecoveryGuarantee, excerpt: error.message })
+    await Promise.all(
+      this.probers.map(prober => prober.waitForResponse(problems.length > 0 ? 0 : finalProbeTimeoutMs, signal).catch(recordViolation))
+    )
+  }
+
+  async #runRound(kinds: readonly string[], forMs: number, seed: number): Promise<void> {
+    const { target, isChecked, signal, onProgress, onVerdict, onCleanupError } = this.#options
+    const status = await fetchClusterStatus(target)
+    const plan = planLiveFaults(seed, kinds, faultTargetsOf(status), { forMs, scale: status.timeScale })
+    if (!isChecked) return this.#inject(plan, forMs, undefined)
+    const nodes = status.machines.filter(({ name }) => name.startsWith('worker-')).length
+    // The namespace must be new, because the checkers would report objects from an earlier run as writes that no client made.
+    const namespace = `chaos-${seed}-${randomBytes(4).toString('hex')}`
+    const round = new ChaosRound({ credentials: readAdminCredentials(status), namespace, seed, nodes, isStopped: () => signal.aborted })
+    try {
+      await round.start()
+      await this.#inject(plan, forMs, round)
+      onProgress('healed; waiting for the desired state', round.recorder.operations.length)
+      const violations = await round.verdict()
+      this.stats.addRound(round)
+      // A run that was stopped did not wait for the cluster to converge.
+      if (!signal.aborted) this.violations.push(...violations)
+      onVerdict(round, seed)
+    } finally {
+      onProgress(`removing ${namespace}`, round.recorder.operations.length)
+      await round.remove().catch(onCleanupError)
+    }
+  }
+
+  async #inject(plan: readonly LiveFault[], forMs: number, round: ChaosRound | undefined): Promise<void> {
+    const { target, signal, onProgress } = this.#options
+    this.#injectedMs += this.#injecting.forMs
+    this.#injecting = { sinceMs: performance.now(), forMs }
+    const pollAbort = new AbortController()
+    const pollStatus = async (): Promise<void> => {
+      for (;;) {
+        await sleep(statusPollMs, undefined, { signal: pollAbort.signal })
+        this.stats.observeStatus(await fetchClusterStatus(target))
+        onProgress(this.injector.attempted.at(-1)?.text ?? '', round?.recorder.operations.length ?? 0)
+      }
+    }
+    const polling = pollStatus().catch(() => undefined) // If the cluster is gone, the fault injector reports the error.
+    try {
+      await this.injector.run(plan, forMs, signal)
+    } finally {
+      pollAbort.abort()
+      await polling
+    }
+  }
+}

@@ -1,0 +1,71 @@
+// Passes one call of a probe to the prober actor. The first call starts that actor, and it stops when no call has come for a while.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { ProberArgs, ProberProtocol, SupervisorProtocol } from '../../../actors/catalog.js'
+import { type CallerNode, chooseCallerNode, failedCall, type Probe, type ProbeCallResult, probeTimeoutMs } from '../../chaos/probe/index.js'
+import { probeClientByte } from '../../io/sockets/index.js'
+import { addressIn } from '../../kubernetes/network/index.js'
+import type { Outcome, Ref } from '../../runtime/actor/index.js'
+import { type ActorArgsByName, rootSupervisor } from '../../topology/index.js'
+import type { ClusterWithFaults } from '../faults/fault-injector-driver.js'
+
+const prober = 'root/prober' as Ref<ProberProtocol>
+const supervisor: Ref<SupervisorProtocol> = rootSupervisor
+const startMs = 20_000
+const retryMs = 20
+const idleMs = 30_000
+const idleTimers = new WeakMap<object, NodeJS.Timeout>()
+
+type KubeletArgs = ActorArgsByName['kubelet']
+
+export async function probeService(cluster: ClusterWithFaults, probe: Probe): Promise<ProbeCallResult> {
+  const { runtime, topology, config, loadedFaults } = cluster
+  const kubelets = topology.machines.flatMap(({ children }) =>
+    children.flatMap(({ actor, args }) => (actor === 'kubelet' ? [args as KubeletArgs] : []))
+  )
+  const [first] = kubelets
+  if (first === undefined || config.runtime === 'simulated')
+    throw new Error('this cluster has no node that runs containers, so nothing can call or serve a Service: use another runtime, or --sim')
+  const args: ProberArgs = { apiservers: first.apiservers, nameServer: first.clusterDns, hasRealPods: config.runtime === 'runc' }
+  const waitMs = (probe.timeoutMs ?? probeTimeoutMs) + startMs
+  if (probe.command !== undefined) {
+    await ensureProber(cluster, args, {})
+    const withoutKubelet = kubelets.map(({ node }) => node).filter(node => !isRunning(cluster, `${node}/kubelet`))
+    return unwrapReply(await runtime.call(prober, waitMs, 'runCommand', { probe, withoutKubelet }))
+  }
+  const nodes = kubelets.map(({ node }) => callerNode(cluster, node))
+  const caller = chooseCallerNode(probe.node, nodes, Object.keys(loadedFaults?.injector.conditions.links ?? {}))
+  if (typeof caller === 'string') return failedCall(caller)
+  const address = addressIn(kubelets.find(({ node }) => node === caller.node)?.podPrefix ?? '', probeClientByte)
+  await ensureProber(cluster, args, { address })
+  const result = unwrapReply(await runtime.call(prober, waitMs, 'callService', { probe, address }))
+  return { ...result, node: caller.node, warnings: [...(result.warnings ?? []), ...caller.warnings] }
+}
+
+const isRunning = ({ runtime: { where } }: ClusterWithFaults, address: string): boolean =>
+  where.of(address)?.paused === false && !where.isSilent(address)
+
+function callerNode(cluster: ClusterWithFaults, name: string): CallerNode {
+  const runs = (role: string): boolean => isRunning(cluster, `${name}/${role}`)
+  return { name, isRunning: ['kubelet', 'kube-proxy', 'containers', 'runc'].some(runs), isProxyDown: !runs('kube-proxy') }
+}
+
+function unwrapReply(outcome: Outcome<ProbeCallResult>): ProbeCallResult {
+  if (outcome.ok) return outcome.value
+  throw new Error(`${prober} failed (${outcome.error.code}): \`kabuki status --all\` shows its state`)
+}
+
+async function ensureProber(cluster: ClusterWithFaults, args: ProberArgs, client: { readonly address?: string }): Promise<void> {
+  const { runtime } = cluster
+  const stop = (): void => void (cluster.isStopping || runtime.call(supervisor, startMs, 'drop', { address: prober }))
+  clearTimeout(idleTimers.get(runtime))
+  idleTimers.set(runtime, setTimeout(stop, idleMs).unref())
+  for (const untilMs = performance.now() + startMs; performance.now() < untilMs && !cluster.isStopping; await sleep(retryMs)) {
+    if (runtime.where.of(prober) === undefined)
+      await runtime.call(supervisor, startMs, 'add', { address: prober, actor: 'prober', args, thread: prober })
+    const prepared = await runtime.call(prober, startMs, 'prepare', client)
+    if (prepared.ok && prepared.value) return
+    if (!prepared.ok && prepared.error.code === 'no client') throw new Error(`cannot create the probe's client: ${prepared.error.detail}`)
+  }
+  throw new Error('the probe cannot read Services from the API: `kabuki status` shows what is wrong')
+}

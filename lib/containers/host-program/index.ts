@@ -1,0 +1,6 @@
+// Defines images that run a host program, the limits on pods that use them, and the protocol of the port that runs them.
+
+export { argvOfProgram, checkProgramPermissions, type ProgramImage } from './host-program-image.js'
+export { portVariables, programPorts } from './port-variables.js'
+export * from './protocol.js'
+export { rewriteServiceAddresses } from './rewrite-service-addresses.js'

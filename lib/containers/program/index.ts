@@ -1,6 +1,0 @@
-// Defines images that run a host program, the limits on pods that use them, and the protocol of the port that runs them.
-
-export { argvOfProgram, checkProgramPermissions, type ProgramImage } from './image.js'
-export { portVariables, programPorts } from './port-variables.js'
-export * from './protocol.js'
-export { rewriteServiceAddresses } from './service-addresses.js'

@@ -1,0 +1,230 @@
+// Extracts notable changes by comparing a record with the previous state. Most records contain none.
+
+import { healthOf } from '../../../kubernetes/health/index.js'
+import type {
+  ActionRecord,
+  ActorRecord,
+  NoteRecord,
+  ObjectRecord,
+  TracedObject,
+  TraceRecord,
+  VerdictRecord
+} from '../../../runtime/trace/index.js'
+import type { ClusterHistory } from '../../cluster-history/index.js'
+import { machineOf } from '../formatting.js'
+import { claimsLeadership, isRemovalReason } from '../leaders.js'
+import { isUserActor, reportsFromFacts, reportsFromLog, type UserActorReport } from './user-actor-sentences.js'
+
+export type StoryEvent =
+  | ActionRecord
+  | VerdictRecord
+  | NoteRecord
+  | UserActorReport
+  | {
+      readonly what: 'network'
+      readonly atUs: number
+      readonly cuts: readonly string[]
+      readonly machines: readonly string[]
+      /** The addresses of the store's members. */
+      readonly stores: readonly string[]
+    }
+  | ActorStoryEvent
+  | { readonly what: 'leads'; readonly atUs: number; readonly address: string; readonly actor: string; readonly term: number }
+  /** A store member has lost its leader. `wasLeader` is true if the member was the leader itself. */
+  | { readonly what: 'orphaned'; readonly atUs: number; readonly address: string; readonly wasLeader: boolean }
+  /** The store acknowledged a write. */
+  | { readonly what: 'wrote'; readonly atUs: number; readonly address: string }
+  | { readonly what: 'node'; readonly atUs: number; readonly name: string; readonly isReady: boolean; readonly isNew: boolean }
+  | WorkloadStoryEvent
+  | PodStoryEvent
+
+export interface ActorStoryEvent {
+  readonly what: 'began' | 'died' | 'rose' | 'paused' | 'resumed'
+  readonly atUs: number
+  readonly address: string
+  readonly reason: string
+}
+
+/** A pod cannot run (`failing`), or is being evicted from a node that is not ready (`givenUp`). */
+export interface PodStoryEvent {
+  readonly what: 'failing' | 'givenUp'
+  readonly atUs: number
+  readonly name: string
+  readonly owner: string
+  readonly node: string
+  readonly reason: string
+  /** The message that Kubernetes reported. */
+  readonly detail: string
+}
+
+/** A change in a top-level workload, such as a Deployment or a standalone pod. */
+export interface WorkloadStoryEvent {
+  readonly what: 'asked' | 'changed' | 'scaled' | 'deleted' | 'met' | 'lacking'
+  readonly atUs: number
+  readonly key: string
+  readonly kind: string
+  readonly name: string
+  readonly replicas: number
+  readonly ready: number
+  /** The desired number of replicas before the change. */
+  readonly previousReplicas: number
+}
+
+/**
+ * The components whose failures the story reports. Individual controllers and containers are omitted, because they
+ * start and stop with these.
+ */
+const reportedComponents = new Set([
+  'store',
+  'apiserver',
+  'controller-manager',
+  'scheduler',
+  'kubelet',
+  'kube-proxy',
+  'dns',
+  'etcd-storage',
+  'reconciler'
+])
+const workloadResources = new Set(['deployments', 'statefulsets', 'daemonsets', 'replicasets', 'pods', 'jobs'])
+const reportedLogEvents = new Set(['log damaged', 'rejoined', 'membership changed', 'cannot begin'])
+
+/** Returns the notable events in a record. The record must already have been added to the cluster history. */
+export function extractStoryEvents(record: TraceRecord, history: ClusterHistory): StoryEvent[] {
+  switch (record.what) {
+    case 'deed':
+    case 'verdict':
+      return [record]
+    case 'note':
+      if (isUserActor(history.actorAt(record.address, record.atUs))) return reportsFromLog(record)
+      return reportedLogEvents.has(record.event) ? [record] : []
+    case 'network': {
+      const actors = history.actorsAt(record.atUs)
+      const machines = new Set(actors.map(({ address }) => machineOf(address)))
+      const stores = actors.filter(({ actor, reason }) => actor === 'store' && !isRemovalReason(reason)).map(({ address }) => address)
+      machines.delete('root') // The root machine only observes and controls the cluster, and is never partitioned.
+      return [{ what: 'network', atUs: record.atUs, cuts: record.cuts, machines: [...machines], stores }]
+    }
+    case 'actor':
+      return actorEvents(record, previousVersion(history.actorStates(record.address), record))
+    case 'object':
+      return objectEvents(record, previousVersion(history.objectVersions(record.key), record), history)
+    default:
+      return []
+  }
+}
+
+function previousVersion<T>(versions: readonly T[], record: T): T | undefined {
+  return versions[versions.lastIndexOf(record) - 1]
+}
+
+function actorEvents(record: ActorRecord, before: ActorRecord | undefined): StoryEvent[] {
+  const { atUs, address, actor, state, reason, facts } = record
+  if (!reportedComponents.has(actor) && !isUserActor(record)) return []
+  const events: StoryEvent[] = []
+  if (before === undefined && !isUserActor(record)) events.push({ what: 'began', atUs, address, reason: '' })
+  const wasDown = before?.state === 'down'
+  if (state === 'down' && !wasDown) events.push({ what: 'died', atUs, address, reason })
+  if (state !== 'down' && wasDown) events.push({ what: 'rose', atUs, address, reason: '' })
+  if (state === 'paused' && before?.state === 'running') events.push({ what: 'paused', atUs, address, reason: '' })
+  if (state === 'running' && before?.state === 'paused') events.push({ what: 'resumed', atUs, address, reason: '' })
+  if (isUserActor(record)) return [...events, ...reportsFromFacts(record, before)]
+  const wasLeader = before !== undefined && claimsLeadership(before) && before.facts.term === facts.term
+  if (claimsLeadership(record) && !wasLeader) events.push({ what: 'leads', atUs, address, actor, term: Number(facts.term ?? 0) })
+  if (actor === 'store' && state === 'running' && facts.leader === '' && (before?.facts.leader ?? '') !== '')
+    events.push({ what: 'orphaned', atUs, address, wasLeader: before?.facts.role === 'leader' })
+  return events
+}
+
+function objectEvents({ atUs, key, object }: ObjectRecord, version: ObjectRecord | undefined, history: ClusterHistory): StoryEvent[] {
+  const resource = key.slice(0, key.indexOf('/'))
+  const before = version?.object ?? undefined
+  if (resource === 'minions') return nodeEvents(atUs, object, before)
+  if (!workloadResources.has(resource)) return []
+  const topLevelEvents = isOwned(object ?? before) ? [] : workloadEvents(atUs, key, object, before)
+  return resource === 'pods' && object !== null ? [...topLevelEvents, ...podEvents(atUs, object, before, history)] : topLevelEvents
+}
+
+function nodeEvents(atUs: number, node: TracedObject | null, before: TracedObject | undefined): StoryEvent[] {
+  if (node === null) return []
+  const isReady = isNodeReady(node)
+  if (before !== undefined && isNodeReady(before) === isReady) return []
+  return [{ what: 'node', atUs, name: node.metadata.name, isReady, isNew: before === undefined }]
+}
+
+interface Condition {
+  readonly type: string
+  readonly status: string
+}
+
+export const isNodeReady = (node: TracedObject): boolean =>
+  Array.isArray(node.status?.conditions) &&
+  node.status.conditions.some(({ type, status }: Condition) => type === 'Ready' && status === 'True')
+
+const ownersOf = (object: TracedObject | undefined): readonly { readonly name: string }[] =>
+  Array.isArray(object?.metadata.ownerReferences) ? object.metadata.ownerReferences : []
+const isOwned = (object: TracedObject | undefined): boolean => ownersOf(object).length > 0
+
+const replicasOf = ({ kind, spec, status }: TracedObject): number =>
+  kind === 'Pod' ? 1 : kind === 'DaemonSet' ? Number(status?.desiredNumberScheduled ?? 0) : Number(spec?.replicas ?? spec?.completions ?? 1)
+
+/** Returns whether the workload runs exactly the desired number of replicas, all at the desired version. */
+const isAtDesiredState = (object: TracedObject): boolean => {
+  const { level } = healthOf(object)
+  return (level === 'good' || level === 'over') && Number(object.status?.replicas ?? 0) <= replicasOf(object)
+}
+
+function workloadEvents(atUs: number, key: string, object: TracedObject | null, before: TracedObject | undefined): StoryEvent[] {
+  const now = object ?? before
+  if (now === undefined) return []
+  const { kind, metadata } = now
+  const createEvent = (what: WorkloadStoryEvent['what']): WorkloadStoryEvent => ({
+    what,
+    atUs,
+    key,
+    kind,
+    name: metadata.name,
+    replicas: replicasOf(now),
+    ready: readyReplicasOf(now),
+    previousReplicas: before === undefined ? 0 : replicasOf(before)
+  })
+  if (object === null) return [createEvent('deleted')]
+  const events: StoryEvent[] = []
+  const isNewSpec = before === undefined || (kind !== 'Pod' && before.metadata.generation !== metadata.generation)
+  if (before === undefined) events.push(createEvent('asked'))
+  else if (kind !== 'Pod' && replicasOf(before) !== replicasOf(object)) events.push(createEvent('scaled'))
+  else if (isNewSpec) events.push(createEvent('changed'))
+  const wasAtDesiredState = before !== undefined && !isNewSpec && isAtDesiredState(before)
+  if (isAtDesiredState(object) && !wasAtDesiredState) events.push(createEvent('met'))
+  const hasFewerReady = before !== undefined && !isNewSpec && readyReplicasOf(object) < readyReplicasOf(before)
+  if (!isAtDesiredState(object) && (wasAtDesiredState || hasFewerReady)) events.push(createEvent('lacking'))
+  return events
+}
+
+const readyReplicasOf = ({ status }: TracedObject): number => Number(status?.readyReplicas ?? status?.numberReady ?? 0)
+
+function podEvents(atUs: number, pod: TracedObject, before: TracedObject | undefined, history: ClusterHistory): StoryEvent[] {
+  const { name } = pod.metadata
+  const node = String(pod.spec?.nodeName ?? '')
+  const owner = topLevelOwnerOf(pod, history, atUs)
+  const isTerminating = pod.metadata.deletionTimestamp !== undefined
+  if (isTerminating && before !== undefined && before.metadata.deletionTimestamp === undefined && node !== '') {
+    const host = history.objectAt(`minions/${node}`, atUs)
+    return host === undefined || host === null || isNodeReady(host)
+      ? []
+      : [{ what: 'givenUp', atUs, name, owner, node, reason: '', detail: '' }]
+  }
+  const health = healthOf(pod)
+  if (isTerminating || health.level !== 'bad' || (before !== undefined && healthOf(before).level === 'bad')) return []
+  return [{ what: 'failing', atUs, name, owner, node, reason: health.text, detail: health.reason }]
+}
+
+/**
+ * Returns the name of the pod's owner. For a ReplicaSet's pod this is the Deployment, if there is one. For a standalone
+ * pod it is the pod's own name.
+ */
+function topLevelOwnerOf(pod: TracedObject, history: ClusterHistory, us: number): string {
+  const [owner] = ownersOf(pod)
+  if (owner === undefined) return pod.metadata.name
+  const replicaSet = history.objectAt(`replicasets/${pod.metadata.namespace}/${owner.name}`, us) ?? undefined
+  return ownersOf(replicaSet)[0]?.name ?? owner.name
+}

@@ -1,0 +1,90 @@
+// The panel in which the user applies objects as YAML or JSON and sees the result.
+
+import { useState } from 'preact/hooks'
+import { textLengthMax } from '../actions/index.js'
+import type { DashboardState, Notice } from './dashboard-state.js'
+import { examples } from './example-manifests.js'
+
+export function Editor({ dashboard }: { readonly dashboard: DashboardState }) {
+  const [isBusy, setBusy] = useState(false)
+  const [result, setResult] = useState<Notice | undefined>(undefined)
+  const text = dashboard.draft.value ?? ''
+  const apply = async (): Promise<void> => {
+    if (isBusy || text.trim() === '') return
+    setBusy(true)
+    setResult(undefined)
+    await dashboard.perform({ action: 'apply', text })
+    // Close the editor on a phone, which has no space for both the editor and the applied objects.
+    if (dashboard.notice.value?.isError === false && matchMedia('(width < 640px)').matches) {
+      dashboard.draft.value = undefined
+      return
+    }
+    // Display the result next to the manifest instead of as a notice.
+    setResult(dashboard.notice.value)
+    dashboard.notice.value = undefined
+    setBusy(false)
+  }
+  const write = (draft: string | undefined): void => {
+    dashboard.draft.value = draft
+  }
+  return (
+    <section class="panel editor" aria-label="Objects">
+      <header>
+        <h2>Apply objects</h2>
+        <button type="button" class="quiet" aria-label="Close" title="Close (Esc)" onClick={() => write(undefined)}>
+          ×
+        </button>
+      </header>
+      <Examples write={write} />
+      <textarea
+        aria-label="YAML or JSON"
+        placeholder="YAML or JSON. Separate objects with ---"
+        spellcheck={false}
+        autocomplete="off"
+        maxLength={textLengthMax}
+        value={text}
+        ref={focusIfEmpty}
+        onInput={event => write(event.currentTarget.value)}
+        onKeyDown={event => {
+          if (event.key !== 'Enter' || !(event.ctrlKey || event.metaKey)) return
+          event.preventDefault()
+          void apply()
+        }}
+      />
+      <p>
+        <button type="button" class="main" disabled={isBusy || text.trim() === ''} onClick={apply}>
+          {isBusy ? 'Applying…' : 'Apply'}
+        </button>{' '}
+        <span class="soft">{isBusy ? busyReason(dashboard) : 'Ctrl-Enter'}</span>
+      </p>
+      {result !== undefined && (
+        <p role="status" class={result.isError ? 'result bad' : 'result'}>
+          {result.text}
+        </p>
+      )}
+    </section>
+  )
+}
+
+function busyReason(dashboard: DashboardState): string {
+  if (dashboard.speed.value === 0) return 'Time is paused. Resume it to continue.'
+  const hasApiserver = dashboard.history
+    .actorsAt(dashboard.displayedUs.value)
+    .some(({ actor, state }) => actor === 'apiserver' && state !== 'down')
+  return hasApiserver ? '' : 'Waiting for an apiserver to start.'
+}
+
+const Examples = ({ write }: { readonly write: (text: string) => void }) => (
+  <p class="examples">
+    {examples.map(({ title, text }) => (
+      <button key={title} type="button" onClick={() => write(text)}>
+        {title}
+      </button>
+    ))}
+  </p>
+)
+
+/** Focuses the text area when it is mounted empty, because the user is about to type. */
+const focusIfEmpty = (element: HTMLTextAreaElement | null): void => {
+  if (element !== null && element.value === '') element.focus()
+}

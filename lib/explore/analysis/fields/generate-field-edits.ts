@@ -1,0 +1,118 @@
+// Generates edits of a sample custom object from its schema. Each edit sets, changes or removes one field. The edits
+// most likely to find a bug come first.
+
+import { type ApiObject, deepEqual, isMap } from '../../../kubernetes/object/index.js'
+import { minimalValueOf, scalarCandidates } from './candidate-values.js'
+import { isContainerSchema, knownValuesOf, propertiesToEdit } from './known-values.js'
+import { childOf, childSchemaOf, type FieldPath, type FieldSchema, withValue } from './schema.js'
+
+export interface FieldEdit {
+  readonly path: FieldPath
+  /** `change` goes from one generated value to another if the sample lacks the field. `break` uses a value with which no pod can run. */
+  readonly how: 'set' | 'change' | 'remove' | 'empty' | 'zero' | 'break'
+  /** The values to choose from, best first. Undefined removes the field. */
+  readonly values: readonly unknown[]
+  /** If set, the field starts with one of `values` instead of the sample's value, and changes to another. */
+  readonly isBetweenValues?: true
+  /** Set if the value is arbitrary text, which may mean nothing to the operator. */
+  readonly isGuess?: true
+  readonly rank: number
+}
+
+interface Field {
+  readonly path: FieldPath
+  readonly schema: FieldSchema
+  /** The field's value in the sample object. */
+  readonly value: unknown
+  readonly isRequired: boolean
+  /** The number of the field's ancestors that are missing from the sample object. */
+  readonly absentParents: number
+}
+
+export const editsMax = 2_000
+const depthMax = 12
+const nonSpecFields = ['apiVersion', 'kind', 'metadata', 'status']
+const rankPenalties: Readonly<Record<FieldEdit['how'], number>> = { set: 0, break: 0, change: 0, remove: 1, empty: 1, zero: 3 }
+
+export function generateFieldEdits(sample: ApiObject, schema: FieldSchema): FieldEdit[] {
+  const root = { path: [], schema, value: sample, isRequired: true, absentParents: 0 }
+  const names = Object.keys(schema.properties ?? {}).filter(name => !nonSpecFields.includes(name))
+  return names.flatMap(name => editsWithin(childField(root, name))).sort((a, b) => a.rank - b.rank)
+}
+
+/** Returns the sample with the value at the path. Missing parents get their required fields. */
+export const applyFieldEdit = (sample: ApiObject, schema: FieldSchema, path: FieldPath, value: unknown): ApiObject =>
+  withValue(sample, path, value, parent => minimalValueOf(nameOf(parent), parent.reduce(childSchemaOf, schema)))
+
+const nameOf = (path: FieldPath): string => path.findLast(segment => typeof segment === 'string') ?? ''
+
+const childField = (parent: Field, segment: FieldPath[number]): Field => ({
+  path: [...parent.path, segment],
+  schema: childSchemaOf(parent.schema, segment) ?? {},
+  value: childOf(parent.value, segment),
+  isRequired: typeof segment === 'number' || parent.schema.required?.includes(segment) === true,
+  absentParents: parent.absentParents + (parent.value === undefined ? 1 : 0)
+})
+
+function editsWithin(field: Field): FieldEdit[] {
+  const { path, schema, value, isRequired, absentParents } = field
+  if (path.length > depthMax) return []
+  const current = value ?? schema.default
+  const known = knownValuesOf(nameOf(path), schema, current)
+  const rank = path.length / 2 + absentParents + (known === undefined ? 1 : 0)
+  const edit = (how: FieldEdit['how'], values: readonly unknown[], overrides?: Partial<FieldEdit>): FieldEdit => ({
+    ...{ path, how, values, rank: rank + rankPenalties[how] },
+    ...overrides
+  })
+  const childEdits = known === undefined ? childSegmentsOf(field).flatMap(segment => editsWithin(childField(field, segment))) : []
+  const values = [...new Set(known?.working ?? candidateValuesOf(field))].filter(candidate => !deepEqual(candidate, current))
+  if (childEdits.length + values.length === 0) return []
+  const guess = known === undefined && isText(schema) ? { isGuess: true as const } : {}
+  const mayBeZero = schema.type === 'integer' && schema.enum === undefined && (schema.minimum ?? 0) <= 0 && current !== 0
+  return [
+    values.length > 0 && edit(value === undefined ? 'set' : 'change', values, guess),
+    value === undefined &&
+      values.length > 1 &&
+      schema.type !== 'boolean' &&
+      edit('change', values, { ...guess, isBetweenValues: true, rank: rank + 2 }),
+    known?.broken !== undefined && edit('break', [known.broken]),
+    value !== undefined && !isRequired && edit('remove', [undefined]),
+    childEdits.length > 0 && schema.type === 'object' && current === undefined && edit('empty', [minimalValueOf('', schema)]),
+    mayBeZero && edit('zero', [0]),
+    ...childEdits
+  ].filter(candidate => candidate !== false)
+}
+
+const valueSchemaOf = ({ items, additionalProperties }: FieldSchema): FieldSchema | undefined =>
+  items ?? (typeof additionalProperties === 'object' ? additionalProperties : undefined)
+
+const isText = (schema: FieldSchema): boolean => (valueSchemaOf(schema) ?? schema).type === 'string' && schema.enum === undefined
+
+/** Returns the children of a field that are edited. In a list, only the first item is edited. */
+function childSegmentsOf({ schema }: Field): FieldPath {
+  return schema.items?.properties === undefined ? propertiesToEdit(schema) : [0]
+}
+
+/** Returns the values to try for a field. For a list or a map, each is the current value with one more entry. */
+function candidateValuesOf({ path, schema, value }: Field): readonly unknown[] {
+  const name = nameOf(path)
+  const current = value ?? schema.default
+  const entrySchema = valueSchemaOf(schema)
+  if (entrySchema === undefined) return scalarCandidates(name, schema, current)
+  const entries =
+    entrySchema.type === 'object' ? [createExtraItem(name, entrySchema, current)] : scalarCandidates(name, entrySchema, undefined)
+  if (schema.type !== 'array') return entries.map(entry => ({ ...(isMap(current) ? current : {}), kabuki: entry }))
+  const items = Array.isArray(current) ? current : []
+  return entries.filter(entry => !items.some(item => deepEqual(item, entry))).map(entry => [...items, entry])
+}
+
+/**
+ * Creates a new entry for a list or map. A renamed copy of an existing entry is preferred, because it is more likely to
+ * work than a generated one.
+ */
+function createExtraItem(name: string, schema: FieldSchema, items: unknown): unknown {
+  const last = typeof items === 'object' && items !== null ? Object.values(items).at(-1) : undefined
+  if (!isMap(last) || isContainerSchema(schema)) return minimalValueOf(name, schema)
+  const key = Object.keys(last).find(field => /name$/i.test(field) && typeof last[field] === 'string')
+  return key === undefined ? last : { ...last, [key]: 'kabuki' }
+}

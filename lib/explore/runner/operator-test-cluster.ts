@@ -1,0 +1,128 @@
+// A worker is one cluster with the operator installed, and executes one run at a time. Between runs the order is kill, reset, start,
+// because an operator that survives a reset keeps creating children.
+
+import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
+import { type Program, type RunningCluster, type StartOptions, startCluster } from '../../testing/index.js'
+import type { RecordedRun } from '../analysis/index.js'
+import { type Baseline, ClusterRecorder, fetchBaseline } from './cluster-recorder.js'
+import { faultRunners } from './inject-planned-faults.js'
+import type { SearchOptions } from './options.js'
+import type { RunSpec } from './run-record.js'
+import { type RunEnvironment, StepRunner } from './single-run-driver.js'
+
+export interface RunResult {
+  readonly run: RecordedRun
+  /** All of the operator's requests, including reads. */
+  readonly operatorRequests: readonly HistoryEntry[]
+  readonly lateWrites: number
+  /** The ports that the operator listened on at the end, and that a second process could not use. */
+  readonly fixedPorts: readonly number[]
+}
+
+/** Pods take a moment to start and to end, as real ones do. That costs no real time, since `settled()` skips it. */
+const clusterDefaults: StartOptions = {
+  nodes: 1,
+  runtime: 'simulated',
+  loopbackPods: true,
+  threads: 'one',
+  nodeThreads: 'one',
+  podDelayMs: 2_000
+}
+
+export class ExploreWorker implements RunEnvironment {
+  readonly cluster: RunningCluster
+  readonly operator: Program
+  readonly options: SearchOptions
+  /** Set when a user's step is still running and would interfere with the next run. */
+  needsReplacement = false
+  readonly #baseline: Baseline
+  #standby: Program | undefined
+  #oldVersion: Program | undefined
+
+  private constructor(cluster: RunningCluster, operator: Program, options: SearchOptions, baseline: Baseline) {
+    this.cluster = cluster
+    this.operator = operator
+    this.options = options
+    this.#baseline = baseline
+  }
+
+  static async start(options: SearchOptions): Promise<ExploreWorker> {
+    const cluster = await startCluster({ ...clusterDefaults, ...options.cluster })
+    try {
+      // Real containers can run the commands, so they need no canned responses.
+      if (options.cluster?.runtime !== 'runc') await cluster.answerExec([{}])
+      await relaxClusterLimits(cluster, options.cluster?.nodes === undefined)
+      const operator = await cluster.run(options.command, { ...options.program, ...clockOptions(options), start: false })
+      await options.setup?.(cluster)
+      await cluster.settled()
+      await cluster.remember()
+      return new ExploreWorker(cluster, operator, options, await fetchBaseline(cluster))
+    } catch (error) {
+      await cluster.stop()
+      throw error
+    }
+  }
+
+  async standby(): Promise<Program> {
+    this.#standby ??= await this.operator.replica({ start: false })
+    return this.#standby
+  }
+
+  async oldVersion(): Promise<Program> {
+    this.#oldVersion ??= await this.operator.replica({ start: false, command: this.options.upgradeFrom as readonly string[] })
+    return this.#oldVersion
+  }
+
+  async run(spec: RunSpec, signal: AbortSignal): Promise<RunResult> {
+    const since = await this.cluster.reset({ clock: true, faults: true })
+    const recorder = new ClusterRecorder(this.cluster, this.operator.group, this.#baseline, since, this.options.always)
+    const runner = new StepRunner(this, recorder, spec, signal)
+    try {
+      await runner.delayWriteResponses()
+      await runSteps(runner, spec)
+      const fixedPorts = spec.plan === undefined ? this.operator.fixedPorts() : []
+      const operatorRequests = recorder.operatorRequests.filter(({ user }) => user !== this.#oldVersion?.user)
+      return { run: runner.run, operatorRequests, lateWrites: runner.lateWrites, fixedPorts }
+    } finally {
+      this.needsReplacement = runner.record.isApplying
+      await Promise.all([this.operator.kill(), this.#standby?.kill(), this.#oldVersion?.kill()])
+    }
+  }
+
+  stop(): Promise<void> {
+    return this.cluster.stop()
+  }
+}
+
+/** Real containers keep real time, so skipping time would use up their probes and grace periods. */
+function clockOptions({ cluster, program }: SearchOptions): { readonly clock?: false } {
+  if (cluster?.runtime !== 'runc') return {}
+  if (program?.clock) throw new Error("real containers cannot follow the cluster's clock: omit --clock or --runtime runc")
+  return { clock: false }
+}
+
+/** Samples are written for real clusters, so their volumes must be expandable and their pods must fit. */
+async function relaxClusterLimits(cluster: RunningCluster, mayReplaceNode: boolean): Promise<void> {
+  await cluster.client.patch({
+    apiVersion: 'storage.k8s.io/v1',
+    kind: 'StorageClass',
+    metadata: { name: 'standard' },
+    allowVolumeExpansion: true
+  })
+  if (!mayReplaceNode) return
+  await cluster.nodes.add({ capacity: { cpu: '1000', memory: '4Ti', pods: 250 } })
+  await cluster.nodes.remove('worker-1')
+}
+
+async function runSteps(runner: StepRunner, { plan }: RunSpec): Promise<void> {
+  const runNext = async (): Promise<void> => {
+    await runner.startStep()
+    await runner.finishStep()
+  }
+  // An upgrade runs the earlier steps itself.
+  while (plan?.kind !== 'upgrade' && runner.next !== undefined && runner.next !== plan?.step) await runNext()
+  if (plan === undefined || runner.next === undefined) return
+  await faultRunners[plan.kind](runner, plan)
+  if (runner.record.fired === undefined || plan.lastStep === undefined) return
+  while (runner.next !== undefined && !runner.revisions.has(plan.lastStep)) await runNext()
+}

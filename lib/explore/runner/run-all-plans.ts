@@ -1,0 +1,229 @@
+// Runs all plans against one reference. In parallel, runs without faults wait for late writes after each step. If the operator writes later
+// than the reference waited, the reference is wrong, and the search stops so that it can be learned again.
+
+import {
+  estimateTimeLeftMs,
+  type Finding,
+  findAnomalies,
+  type Plan,
+  type PlanKind,
+  type RecordedRun,
+  recoveryTimeoutFor,
+  usualTimerMsMax
+} from '../analysis/index.js'
+import { AnomalyConfirmer, type TrialRunner } from './anomaly-confirmation.js'
+import type { ClusterPool, JobPriority } from './cluster-pool.js'
+import { summarizeError } from './explore-error.js'
+import type { RunResult } from './operator-test-cluster.js'
+import type { PlanResult, SearchOptions } from './options.js'
+import type { LateWrite, LearnedReference } from './reference-learning.js'
+import type { RunSpec } from './run-record.js'
+import { lateWritesMax } from './step-wait-durations.js'
+import type { UpdatePlan } from './updates/update-plans.js'
+import { UpdateTrials } from './updates/update-trials.js'
+
+export interface SearchContext {
+  readonly pool: ClusterPool
+  readonly options: SearchOptions
+  readonly signal: AbortSignal
+  readonly patienceMs: number
+  /** A `performance.now()` value. */
+  readonly deadlineMs: number
+  notice(text: string): void
+}
+
+export interface SelectedPlans {
+  readonly updates: readonly UpdatePlan[]
+  readonly faults: readonly Plan[]
+}
+
+const shortTimeoutMsMin = 4_000
+/** Extra waiting time that allows for jitter in the operator's timers. */
+export const timerMarginMs = 2_000
+/** The number of runs that `--plan none` makes. */
+const faultFreeRuns = 8
+
+export class Search implements TrialRunner {
+  readonly trials: AnomalyConfirmer
+  readonly #updates: UpdateTrials
+  readonly #plans: SelectedPlans
+  readonly shortTimeoutMs: number
+  readonly #context: SearchContext
+  readonly #learned: LearnedReference
+  readonly #results: Map<PlanResult['plan'], PlanResult>
+  /** The longest time that the operator took to recover from each kind of plan. */
+  readonly #recoveryMs = new Map<PlanKind, number>()
+  /** The steps after which no run has waited for late writes yet. */
+  readonly #unchecked = new Set<string>()
+  readonly #announcedIds = new Set<string>()
+  readonly #abortController = new AbortController()
+  readonly #signal: AbortSignal
+  #done = 0
+  #confirmedByMs = 0
+  #lateWaitEndsMs = 0
+  #lateWrite: LateWrite | undefined
+
+  constructor(context: SearchContext, learned: LearnedReference, plans: SelectedPlans) {
+    this.#plans = plans
+    this.#context = context
+    this.#learned = learned
+    this.#results = new Map([...plans.updates, ...plans.faults].map(plan => [plan, { plan, outcome: 'not-played', ms: 0 }]))
+    this.#signal = AbortSignal.any([context.signal, this.#abortController.signal])
+    this.shortTimeoutMs = Math.min(context.patienceMs, Math.max(shortTimeoutMsMin, learned.quietMs))
+    this.trials = new AnomalyConfirmer(learned, context.options.ignore ?? [], this)
+    this.#updates = new UpdateTrials(this, context.options.steps)
+  }
+
+  get findings(): Finding[] {
+    return [...this.#updates.findings, ...this.trials.findings]
+  }
+
+  /** Resolves when all plans have run or the signal aborts. If a late write is missing from the reference, it resolves to that write. */
+  async runAll(checksLateWrites: boolean): Promise<LateWrite | undefined> {
+    const { reference, runs } = this.#learned
+    const steps = reference.runs[0]?.steps.filter(({ role }) => role === 'user' || role === 'delete') ?? []
+    if (checksLateWrites) for (const { name } of steps) this.#unchecked.add(name)
+    const tasks = [
+      ...this.#checkLateWrites(this.#firstToCheck(steps.map(({ name }) => name))),
+      ...runs.map(run => this.#evaluate(run)),
+      ...Array.from({ length: this.#context.options.plans?.includes('none') ? faultFreeRuns : 0 }, () => this.#runWithoutFault()),
+      ...this.#plans.updates.map(plan => this.#runUpdatePlan(plan)),
+      ...this.#plans.faults.map(plan => this.#runPlan(plan))
+    ]
+    const failure = (await Promise.allSettled(tasks)).find(item => item.status === 'rejected')
+    if (failure !== undefined && !this.#signal.aborted)
+      this.#context.notice(`A run without faults could not be completed: ${failure.reason}`)
+    return this.#lateWrite
+  }
+
+  /** A plan still counts as passed if its anomaly did not recur, or is one that the operator cannot fix. */
+  planResults(findings: readonly Finding[]): PlanResult[] {
+    const idsOf = (verdict: Finding['verdict']): Set<string | undefined> =>
+      new Set(
+        findings.filter(item => item.verdict === verdict).flatMap(({ plan, change, otherPlans }) => [(plan ?? change)?.id, ...otherPlans])
+      )
+    const [found, unconfirmed] = [idsOf('finding'), idsOf('unconfirmed')]
+    return [...this.#results.values()].map(result => {
+      if (found.has(result.plan.id)) return { ...result, outcome: 'alarm' }
+      return unconfirmed.has(result.plan.id) ? { ...result, outcome: 'undecided', why: 'there was no time to confirm its alarm' } : result
+    })
+  }
+
+  async run(spec: () => Omit<RunSpec, 'reference'>, priority: JobPriority = 'first'): Promise<RecordedRun> {
+    return (await this.#run(spec, priority)).run
+  }
+
+  confirmTimeoutFor(run: RecordedRun): number {
+    const { patienceMs, deadlineMs } = this.#context
+    const leftMs = deadlineMs - performance.now() - run.ms - timerMarginMs
+    const allowedMs = recoveryTimeoutFor(run, {
+      patienceMs,
+      shortPatienceMs: this.shortTimeoutMs,
+      leftMs,
+      hasHealedLate: this.#recoveryMs.size > 0
+    })
+    this.#confirmedByMs = Math.max(this.#confirmedByMs, performance.now() + (run.followsClock ? 0 : allowedMs) + run.ms)
+    return allowedMs
+  }
+
+  recordRecovery({ plan }: RecordedRun, silenceMs: number): void {
+    if (plan !== undefined) this.#recoveryMs.set(plan.kind, Math.max(this.#recoveryMs.get(plan.kind) ?? 0, silenceMs + timerMarginMs))
+  }
+
+  #run(spec: () => Omit<RunSpec, 'reference'>, priority: JobPriority): Promise<RunResult> {
+    return this.#context.pool.run(() => ({ ...spec(), reference: this.trials.reference }), priority, this.#signal)
+  }
+
+  /** A plan whose fault does not fire is retried once, after all other plans have run. */
+  async #runPlan(plan: Plan): Promise<void> {
+    const spec = () => ({ plan, patienceMs: Math.max(this.shortTimeoutMs, this.#recoveryMs.get(plan.kind) ?? 0) })
+    const evaluations: Promise<unknown>[] = []
+    for (const priority of ['in-turn', 'last'] as const) {
+      try {
+        const run = await this.run(spec, priority)
+        this.#results.set(plan, { plan, outcome: run.fired === undefined ? 'not-fired' : 'passed', ms: run.ms })
+        const checks = [...this.#checkLateWrites(run.steps.map(({ name }) => name)), this.#evaluate(run)]
+        evaluations.push(...checks.map(check => check.catch(error => this.#recordFailure(plan, error))))
+        if (run.fired !== undefined) break
+      } catch (error) {
+        if (this.#signal.aborted) return
+        this.#recordFailure(plan, error)
+        break
+      }
+    }
+    this.#done++
+    this.#reportProgress()
+    await Promise.all(evaluations)
+  }
+
+  async #runUpdatePlan(plan: UpdatePlan): Promise<void> {
+    try {
+      const attempt = await this.#updates.runPlan(plan).finally(() => this.#done++)
+      const { skipReason: why } = attempt.verdict
+      this.#results.set(plan, { plan, ms: attempt.ms, ...(why === undefined ? { outcome: 'passed' } : { outcome: 'not-fired', why }) })
+      this.#reportProgress()
+      if (await this.#updates.confirmAnomalies(plan, attempt)) this.#announceFindings()
+    } catch (error) {
+      this.#recordFailure(plan, error)
+    }
+  }
+
+  #recordFailure(plan: PlanResult['plan'], error: unknown): void {
+    if (!this.#signal.aborted) this.#results.set(plan, { plan, outcome: 'undecided', ms: 0, why: summarizeError(error) })
+  }
+
+  async #runWithoutFault(): Promise<void> {
+    const run = await this.run(() => ({ patienceMs: this.shortTimeoutMs }), 'in-turn')
+    this.trials.addControl(run)
+    await this.#evaluate(run)
+  }
+
+  /** A replay of a few plans needs only the steps that they reach. If a run goes further, its steps are checked afterwards. */
+  #firstToCheck(steps: readonly string[]): readonly string[] {
+    const { updates, faults } = this.#plans
+    const { plans } = this.#context.options
+    if (plans === undefined || plans.includes('none') || updates.length > 0) return steps
+    return steps.slice(0, 1 + Math.max(0, ...faults.map(({ step }) => steps.indexOf(step))))
+  }
+
+  #checkLateWrites(steps: readonly string[]): Promise<void>[] {
+    return steps.filter(name => this.#unchecked.delete(name)).map(name => this.#waitForLateWrites(name))
+  }
+
+  async #waitForLateWrites(lastStep: string): Promise<void> {
+    const lateWaitMs = Math.min(usualTimerMsMax, this.#context.patienceMs)
+    this.#lateWaitEndsMs = performance.now() + lateWaitMs
+    const { run, lateWrites } = await this.#run(() => ({ lastStep, lateWaitMs, patienceMs: this.shortTimeoutMs }), 'first')
+    // A value that keeps changing, such as a counter, is treated as random.
+    if (lateWrites === 0 || lateWrites >= lateWritesMax) return this.trials.addLongWaitControl(run)
+    const silenceMs = run.steps.at(-1)?.silenceMs ?? 0
+    if (findAnomalies(this.trials.reference, run).length === 0) return
+    this.#lateWrite = { step: lastStep, silenceMs }
+    this.#abortController.abort()
+  }
+
+  async #evaluate(run: RecordedRun): Promise<void> {
+    if (await this.trials.confirmAnomalies(run)) this.#announceFindings()
+  }
+
+  #announceFindings(): void {
+    for (const finding of this.findings) {
+      if (finding.verdict !== 'finding' || finding.ids.some(id => this.#announcedIds.has(id))) continue
+      for (const id of finding.ids) this.#announcedIds.add(id)
+      this.#context.options.onProgress?.({ type: 'found', finding })
+    }
+    this.#reportProgress()
+  }
+
+  #reportProgress(): void {
+    const anomalies = this.trials.anomalyCount + this.#updates.anomalyCount
+    const confirming = this.trials.confirming + this.#updates.confirming
+    const nowMs = performance.now()
+    const plans = this.#results.size
+    const { pool, deadlineMs, options } = this.#context
+    const endsMs = [...Array<number>(confirming).fill(this.#confirmedByMs), this.#lateWaitEndsMs]
+    const steps = this.#learned.reference.runs[0]?.steps.map(({ name }) => name) ?? []
+    const leftMs = estimateTimeLeftMs({ steps, plans: [...this.#results.values()], waitsMs: endsMs.map(ms => ms - nowMs), jobs: pool.size })
+    options.onProgress?.({ type: 'played', done: this.#done, plans, alarms: anomalies, confirming, leftMs, limitMs: deadlineMs - nowMs })
+  }
+}

@@ -1,0 +1,213 @@
+// Drives one run on one cluster, step by step. The faults in inject-planned-faults.ts call these methods to control their step.
+
+import { fetchOpenRequests, type Program, type RuleHandle, type RunningCluster } from '../../testing/index.js'
+import { qualifiedResourceOf, type RecordedRun, type RecordedStep, stateFingerprint } from '../analysis/index.js'
+import type { ClusterRecorder } from './cluster-recorder.js'
+import type { RunState } from './idle-detection.js'
+import { isInternalFailure } from './machine-overload-detection.js'
+import { OperatorSupervisor } from './operator-supervisor.js'
+import type { SearchOptions } from './options.js'
+import { hasActed, RunRecord, type RunSpec } from './run-record.js'
+import { RunClock } from './skip-idle-time.js'
+import { startMsMin, waitAfterRestart, waitForLateWrites, waitForNextSecond, waitForStepEnd } from './step-wait-durations.js'
+import { applyStepWithRetries, closingSteps, type RunStep, userSteps } from './workload-and-cleanup-steps.js'
+
+export interface RunEnvironment {
+  readonly cluster: RunningCluster
+  readonly operator: Program
+  readonly options: SearchOptions
+  /** Returns a second operator process, not yet started. */
+  standby(): Promise<Program>
+  /** Returns the operator's old version, not yet started. */
+  oldVersion(): Promise<Program>
+}
+
+/** All resources except those that change no matter what the operator does. */
+export const foregroundResources = '-leases,-events'
+const responseDelayMs = 20
+const logCharactersMax = 256 << 10
+
+export class StepRunner implements RunState {
+  readonly cluster: RunningCluster
+  readonly recorder: ClusterRecorder
+  readonly signal: AbortSignal
+  readonly environment: RunEnvironment
+  readonly spec: RunSpec
+  readonly operator: OperatorSupervisor
+  readonly record: RunRecord
+  readonly clock: RunClock
+  /** The store's revision before each step. */
+  readonly revisions = new Map<string, number>()
+  lateWrites = 0
+  readonly #script: RunStep[]
+  #trigger: { readonly rule: RuleHandle; action(): unknown } | undefined
+  #responseDelayRule: RuleHandle | undefined
+  #hasWrongState = false
+  /** The error if a step failed because of kabuki itself. The run then gives no information about the operator or the step. */
+  #failure: unknown
+
+  constructor(environment: RunEnvironment, recorder: ClusterRecorder, spec: RunSpec, signal: AbortSignal) {
+    this.environment = environment
+    this.cluster = environment.cluster
+    this.recorder = recorder
+    this.signal = signal
+    this.spec = spec
+    const [watched = [], ...others] = spec.reference?.runs.map(({ steps }) => steps[0]?.watched ?? []) ?? []
+    const alwaysWatched = watched.filter(resource => others.every(other => other.includes(resource)))
+    this.operator = new OperatorSupervisor(environment.operator, recorder, alwaysWatched, (what, text) => this.record.mark(what, text))
+    this.record = new RunRecord(spec, environment.options, recorder, this.operator.exits)
+    this.clock = new RunClock(this.cluster, recorder, this.operator)
+    this.#script = [
+      { name: 'start', role: 'start', apply: () => this.operator.start() },
+      ...userSteps((spec.route ?? environment.options).steps)
+    ]
+  }
+
+  /** The name of the next step, or undefined if there is none or the last one ended in a wrong state. */
+  get next(): string | undefined {
+    const { steps, step } = this.record
+    if (this.#hasWrongState || (steps.length > 0 && step.name === this.spec.lastStep)) return undefined
+    if (this.spec.firstWriteMs !== undefined && steps.some(hasActed)) return undefined
+    if (steps.length === this.#script.length && step.role === 'user' && this.spec.route === undefined) {
+      const hasRest = this.spec.reference?.runs[0]?.steps.some(({ name }) => name === 'delete-rest')
+      this.#script.push(...closingSteps(this.environment.options.steps, this.recorder, hasRest))
+    }
+    return this.#script[steps.length]?.name
+  }
+
+  get run(): RecordedRun {
+    return { ...this.record.toRun(), ...(this.clock.isFollowed && { followsClock: true }), log: this.operator.log.slice(-logCharactersMax) }
+  }
+
+  /** Starts to apply the next step, without waiting for it. */
+  async startStep(): Promise<void> {
+    const { record } = this
+    const name = this.next as string
+    const step = this.#script[record.steps.length] as RunStep
+    // Operators compare timestamps, which have whole seconds. In the reference, no two steps fall into the same second.
+    if (step.role === 'user' && record.step.role === 'user') await waitForNextSecond(this)
+    record.step = step
+    record.rejection = undefined
+    this.revisions.set(name, this.recorder.revision)
+    record.mark('step', `Step ${name} begins`)
+    if (name === this.spec.omitted) return
+    if (step.role === 'start') return void (await step.apply(this.cluster))
+    record.isApplying = true
+    // While a plan keeps the operator down, its webhooks are down too.
+    const isKeptDown = (): boolean => this.operator.leader.pid === undefined && this.operator.exits.length === 0
+    void applyStepWithRetries(step, this.cluster, { forMs: Math.max(startMsMin, this.spec.patienceMs), isKeptDown }, this.signal)
+      .catch(error => {
+        if (isInternalFailure(error)) this.#failure = error
+        record.rejection = error instanceof Error ? error.message : String(error)
+      })
+      .finally(() => {
+        record.isApplying = false
+      })
+  }
+
+  waitForStepEnd(): Promise<boolean> {
+    return waitForStepEnd(this, this.record.step.name === this.environment.options.steps.at(-1)?.name)
+  }
+
+  /** Waits for the step to end, and closes it. */
+  async finishStep(): Promise<boolean> {
+    const { omitted, lastStep, lateWaitMs } = this.spec
+    const { name } = this.record.step
+    if (name === omitted) return this.skipStep()
+    const isAsExpected = await this.waitForStepEnd()
+    if (isAsExpected && name === lastStep && lateWaitMs !== undefined) this.lateWrites = await waitForLateWrites(this, lateWaitMs)
+    return this.closeStep(isAsExpected)
+  }
+
+  /** Closes a step that has settled. A wrong state ends the run, after a check of whether a restart fixes it. */
+  async closeStep(isAsExpected: boolean): Promise<boolean> {
+    if (this.#failure !== undefined) throw this.#failure
+    const { record } = this
+    record.mark('judged', `Step ${record.step.name} ends ${isAsExpected ? 'as expected' : 'in a wrong state'}`)
+    // It does not matter that a step gave up waiting for a slow operator if the final state is right.
+    if (isAsExpected) record.rejection = undefined
+    record.recordViolations(record.unmet())
+    record.endStep(false, isAsExpected ? [] : await this.#unwatched())
+    this.#hasWrongState = !isAsExpected
+    if (!isAsExpected && this.spec.reference !== undefined && this.spec.route === undefined && record.steps.at(-1)?.isAtRest)
+      await this.restart()
+    return isAsExpected
+  }
+
+  /** Closes a step that the operator has not seen. */
+  skipStep(): boolean {
+    this.record.recordViolations([])
+    this.record.endStep(true)
+    return true
+  }
+
+  /** Restarts the operator after the last step, and records what follows. */
+  async restart(): Promise<void> {
+    const { record } = this
+    const last = record.steps.pop() as RecordedStep
+    const restarted = (): RecordedStep => ({ ...last, restart: record.phase })
+    await this.operator.kill()
+    await this.operator.start()
+    const isAsExpected = this.recorder.memoize(() => record.matchesReference([...record.steps, restarted()]))
+    await waitAfterRestart(this, this.#hasWrongState, isAsExpected)
+    this.#hasWrongState ||= !isAsExpected()
+    record.recordViolations([])
+    record.push(restarted())
+  }
+
+  /**
+   * Delays the response to each of the operator's writes, so that its watches see the write first. Otherwise its cache is stale at
+   * random: runs without a fault disagree, and a stale-cache bug shows in every plan instead of only those that delay a watch.
+   * The oldest matching rule takes a request, so call this again after a plan has added its own rule.
+   */
+  async delayWriteResponses(): Promise<void> {
+    const before = this.#responseDelayRule
+    const { group } = this.environment.operator
+    this.#responseDelayRule = await this.cluster.chaos.api({
+      group,
+      resource: foregroundResources,
+      changes: true,
+      hold: 'after',
+      delayMs: responseDelayMs
+    })
+    await before?.heal()
+  }
+
+  /** Calls `action` once, when the rule has fired. */
+  onRuleFired(rule: RuleHandle, action: () => unknown): void {
+    this.#trigger = { rule, action }
+  }
+
+  recordFired(revision = this.recorder.revision, atMs = Date.now()): void {
+    const { step = '', text = '' } = this.spec.plan ?? {}
+    this.record.fired = { step, revision }
+    this.record.mark('fault', `Fault: ${text}`, atMs)
+  }
+
+  async runPendingAction(): Promise<boolean> {
+    if (this.#failure !== undefined) throw this.#failure
+    const { steps, step } = this.record
+    // Between two steps, the active fault belongs to the next one.
+    const name = (steps.at(-1)?.name === step.name && this.next) || step.name
+    if (await this.operator.handleExits(name, this.spec.reference !== undefined)) return true
+    const trigger = this.#trigger
+    if (trigger === undefined || (await trigger.rule.hits()) === 0) return false
+    this.#trigger = undefined
+    await trigger.action()
+    return true
+  }
+
+  stateText(): string {
+    return stateFingerprint(this.record.toRun(this.record.stepsSoFar), {
+      reference: this.spec.reference,
+      ignore: this.environment.options.ignore
+    })
+  }
+
+  async #unwatched(): Promise<string[]> {
+    const open = await fetchOpenRequests(this.cluster, { group: this.environment.operator.group })
+    return this.record.watched.filter(
+      resource => !open.some(request => request.verb === 'watch' && qualifiedResourceOf(request) === resource)
+    )
+  }
+}

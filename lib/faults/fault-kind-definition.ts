@@ -1,0 +1,111 @@
+// The type of a catalogue entry. An entry declares a fault and describes its effects as data, which the hosts then apply.
+
+import type { FaultConditions } from './combined-fault-effects.js'
+import type { PlacedComponent } from './down-and-paused-actors.js'
+import type { FaultBase } from './fault.js'
+import type { HostAction } from './injector-backend-interface.js'
+import type { FaultOption } from './options.js'
+import type { FaultTopology, PodInfo } from './targets/topology.js'
+
+/** The type of targets that a fault accepts. It determines which lists of its `AffectedTargets` are filled. */
+export type TargetType =
+  | 'part' // Machines, threads and actors.
+  | 'part or pod'
+  | 'part or nothing'
+  | 'rule' // The ID of an API rule.
+  | 'machine' // If a component is named, the fault hits its machine.
+  | 'node' // Machines with a kubelet.
+  | 'link' // One or two groups of machines or pods. The `oneWay` option excludes the reverse direction.
+  | 'pod'
+  | 'future pod' // Like `'pod'`, but no matching pod has to exist yet.
+
+export interface FaultKind<Name extends string = string, Options = object> {
+  /** The fault's `action`, which is also the name of its command. */
+  readonly name: Name
+  readonly summary: string
+  readonly targetType: TargetType
+  /** An additional element of `targets` that must be one of the given choices. */
+  readonly extraArgument?: { readonly name: string; readonly choices: readonly string[] }
+  readonly options: { readonly [Field in keyof Options]-?: FaultOption }
+  /** True for entries such as `heal`, which end other faults. They need no target and have no duration. */
+  readonly endsFaults?: true
+  /** True if the fault can affect an external node, whose kubelet runs outside this process, through that node's link to the API. */
+  readonly supportsExternalNodes?: true
+  /** True if the host counts how often the fault fires. */
+  readonly countsHits?: true
+  /** True if validation depends on other faults of this kind, so that a host must inject them one at a time. */
+  readonly isExclusive?: true
+  /** Throws a FaultError if the options conflict. */
+  check?(fault: FaultBase & Options): void
+  /** Returns the reason why the fault cannot take effect in this cluster, if any. */
+  rejection?(resolved: ResolvedFault<Options>, topology: FaultTopology): string | undefined
+  /** Returns one sentence for each aspect of the target that the fault cannot affect in this cluster. */
+  warnings?(resolved: ResolvedFault<Options>, topology: FaultTopology): readonly string[]
+  /** Adds the fault's effect to the conditions. Active faults are applied oldest first. */
+  addConditions?(conditions: FaultConditions, resolved: ResolvedFault<Options>): void
+  /** Returns false if the fault ends as soon as its actions are done. The default is true. */
+  staysActive?(resolved: ResolvedFault<Options>): boolean
+  /**
+   * Defined for faults that keep components down or paused. Returns the names of the components that are held from the
+   * start, which become `hit.held`.
+   */
+  heldComponents?(resolved: ResolvedFault<Options>): readonly string[] | undefined
+  /** The time after which it ends. Default: `forMs`. */
+  endsAfterMs?(fault: FaultBase & Options): number | undefined
+  actions?(resolved: ResolvedFault<Options>): readonly HostAction[]
+  /** Returns the message that the command prints. The default is `descriptions`, the host's descriptions of the actions. */
+  resultMessage?(resolved: ResolvedFault<Options>, descriptions: readonly string[]): string
+  /** Returns the text for the dashboard, such as `You cut worker-1 off from all others`. */
+  sentence(fault: FaultBase & Options): string
+  readonly random?: RandomFaultOptions
+}
+
+/**
+ * Controls how `kabuki chaos run` generates this fault at random. Without it, the fault gets its default options and
+ * any valid target.
+ */
+interface RandomFaultOptions {
+  /** One of these sets of options is chosen at random. */
+  readonly options?: readonly object[]
+  /** The fault is generated, and offered by the dashboard, only for machines that run this component. */
+  readonly role?: 'store'
+  /** The fault destroys data permanently, so it is generated only if it is requested by name. */
+  readonly isDestructive?: true
+}
+
+export interface ResolvedFault<Options = object> {
+  readonly id: string
+  readonly fault: FaultBase & Options
+  readonly hit: AffectedTargets
+}
+
+/** The components, machines, links and pods that a fault's targets resolved to when it started. */
+export interface AffectedTargets {
+  readonly parts: readonly ComponentTarget[]
+  readonly machines: readonly string[]
+  /** The actors that the fault keeps down or paused. */
+  readonly held: readonly PlacedComponent[]
+  /** The affected one-way links, each in the form `from>to`. */
+  readonly ways: readonly string[]
+  /** The machines or pod selection keys at the two ends of a link. An empty second list means "all others". */
+  readonly sides: readonly [readonly string[], readonly string[]]
+  readonly pods: readonly PodInfo[]
+  /**
+   * The pods to which conditions apply, including pods that are created later. A label selector is kept as it is, while
+   * globs and `pick` are resolved to names.
+   */
+  readonly selections: readonly PodSelection[]
+}
+
+export interface ComponentTarget {
+  readonly kind: 'machine' | 'thread' | 'actor'
+  readonly name: string
+}
+
+export interface PodSelection {
+  readonly namespace: string
+  readonly name?: string
+  readonly selector?: string
+}
+
+export const noTargets: AffectedTargets = { parts: [], machines: [], held: [], ways: [], sides: [[], []], pods: [], selections: [] }

@@ -1,0 +1,56 @@
+// The record in which a fault is listed and reported, both while it is active and after it has ended.
+
+import { type Fault, faultKindOf } from './catalogue.js'
+import type { ActiveFault } from './fault-set.js'
+import { describeFault, formatFault } from './format-fault.js'
+import type { FaultHitCounts } from './injector-backend-interface.js'
+import { affectedNames, formatNames } from './message-formatting.js'
+
+export interface FaultRecord {
+  readonly id: string
+  readonly fault: Fault
+  /** The affected addresses, machines or pods, such as `pod/default/web-0`. */
+  readonly targets: readonly string[]
+  /** The fault as command-line arguments. */
+  readonly text: string
+  /** A description with the resolved targets: `You kill control-1/store`. */
+  readonly sentence: string
+  /** Describes any aspects of the target that the fault cannot affect. Absent if there are none. */
+  readonly warnings?: readonly string[]
+  /** All times are on the host's real clock. */
+  readonly sinceMs: number
+  readonly untilMs?: number
+  readonly endedMs?: number
+  /** How often the fault has fired. Present for API rules. */
+  readonly hits?: number
+  /** How many requests and watches the rule is currently holding. */
+  readonly held?: number
+  /** How many watches missed an event because of the rule. Absent if none did. */
+  readonly missed?: number
+}
+
+export interface FaultList {
+  /** The active faults, oldest first. */
+  readonly faults: readonly FaultRecord[]
+  /** The most recently ended faults. */
+  readonly ended: readonly FaultRecord[]
+}
+
+export function faultRecordOf({ id, fault, hit, warnings = [], sinceMs, untilMs }: ActiveFault, hits?: FaultHitCounts): FaultRecord {
+  const names = [affectedNames(hit), hit.sides[1]]
+  const displayTargets = fault.targets.map((text, at) => formatNames(names[at] ?? []) || text)
+  return {
+    id,
+    fault,
+    targets: names.flat(),
+    text: formatFault(fault),
+    sentence: describeFault({ ...fault, targets: displayTargets }),
+    ...(warnings.length > 0 && { warnings }),
+    sinceMs,
+    ...(untilMs !== undefined && { untilMs }),
+    ...(hits !== undefined && faultKindOf(fault).countsHits === true && { hits: 0, ...hits[id] })
+  }
+}
+
+/** Returns text such as `never fired` or `fired 3 times`. */
+export const formatHitCount = (hits: number): string => (hits === 0 ? 'never fired' : `fired ${hits === 1 ? 'once' : `${hits} times`}`)

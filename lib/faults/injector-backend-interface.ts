@@ -1,0 +1,65 @@
+// The interface that a cluster, on threads or in the simulator, implements for the injector.
+
+import type { FaultConditions } from './combined-fault-effects.js'
+import type { FaultBase } from './fault.js'
+import type { FaultSteps, HostResult } from './injector-generators.js'
+import type { FaultTopology, TopologyQuery } from './targets/topology.js'
+
+/** A one-time action at the start of a fault. Lasting effects are conditions instead. */
+export type HostAction =
+  /** Kills the target immediately. `stayDown` and `forMs` specify how long the conditions keep it down. */
+  | {
+      readonly act: 'kill'
+      readonly target: string
+      readonly power: boolean
+      readonly stayDown: boolean
+      readonly forMs?: number | undefined
+    }
+  | PodAction
+  /** Corrupts the data that a store member has saved. */
+  | { readonly act: 'corrupt'; readonly member: string }
+  /** Releases the requests that this API rule holds, or that all rules hold. */
+  | { readonly act: 'letGo'; readonly rule: string | undefined }
+  /**
+   * The pause itself is applied through the conditions. This action lets the host reject the target, start it first,
+   * and describe what was paused.
+   */
+  | { readonly act: 'pause'; readonly target: string }
+  /** Kills the machine and removes its instance. */
+  | { readonly act: 'terminate'; readonly machine: string; readonly forMs?: number | undefined }
+
+/** `killPod` makes the node's kubelet send SIGKILL to the containers. `pausePod` waits until the kubelet has paused them. */
+export interface PodAction {
+  readonly act: 'killPod' | 'pausePod'
+  readonly node: string
+  readonly pod: { readonly namespace: string; readonly name: string; readonly container?: string }
+}
+
+/** Returns whether an action needs a running target to have its full effect. */
+export const needsRunningTarget = (action: HostAction): action is Extract<HostAction, { readonly act: 'kill' | 'pause' }> =>
+  action.act === 'pause' || (action.act === 'kill' && !action.stayDown && action.forMs === undefined)
+
+export interface FaultHost {
+  /** Returns the current time on the real clock. */
+  nowMs(): number
+  /** Runs the steps after a delay. Returns a function that cancels them. */
+  after(delayMs: number, steps: () => FaultSteps<unknown>): () => void
+  topology(query: TopologyQuery): HostResult<FaultTopology>
+  /** Returns warnings about limits of the fault that the topology does not reveal. Called after `topology`. */
+  warnings?(fault: FaultBase): HostResult<readonly string[]>
+  /** Returns the reason to reject an action, if any. All actions of a fault are checked before the first is performed. */
+  rejectionOf(action: HostAction): HostResult<string | undefined>
+  /** Ensures that the action's target is running, by starting a lazily started controller or waiting for a restart. */
+  prepare(action: HostAction): HostResult<void>
+  /** Applies the conditions. It returns promptly even if components are down, and they receive the conditions when they restart. */
+  applyConditions(conditions: FaultConditions): HostResult<void>
+  /** Performs an action after the fault's conditions have been applied. Returns a description of what was done. */
+  perform(action: HostAction): HostResult<string>
+  hitCounts(): HostResult<FaultHitCounts>
+}
+
+/**
+ * For each fault ID, how often the fault has fired, how many requests it currently holds, and how many watches missed
+ * an event because of it.
+ */
+export type FaultHitCounts = Readonly<Record<string, { readonly hits: number; readonly held?: number; readonly missed?: number }>>

@@ -1,0 +1,188 @@
+// The fault host for the simulator. It carries out the injector's requests, and ends faults in virtual time.
+
+import { type ApiClient, resources } from '../../kubernetes/client/index.js'
+import { ask, type Flow, machineOf, type Ref } from '../../runtime/actor/index.js'
+import { type ClientContext, rootMachine, type SimClient, setLinkConditions, type World } from '../../runtime/sim/index.js'
+import { unreachable } from '../../runtime/std/index.js'
+import {
+  bootRequestFor,
+  type ComponentInfo,
+  emptyConditions,
+  type FaultConditions,
+  FaultError,
+  type FaultHitCounts,
+  type FaultHost,
+  type FaultSteps,
+  type FaultTopology,
+  type HostAction,
+  type HostResult,
+  KubeletConditions,
+  needsRunningTarget,
+  performOnPod,
+  podInfoOf,
+  type TopologyQuery
+} from '../index.js'
+import { SimulatedApiRules } from './api-rules.js'
+import { type PlannedMachine, type SimulatedClusterSpec, supervisorOf } from './cluster-spec.js'
+import { SimulatedComponentFaults } from './component-faults.js'
+import { corruptMemberLog, setDisks } from './disks.js'
+import { componentsOf, machinesOf } from './topology.js'
+import { deferFlow, runSteps } from './virtual-time-generator-runner.js'
+
+export interface SimulatedHostOptions {
+  readonly world: World
+  /** The client through which the host sends messages. It runs on a machine that faults do not affect. */
+  readonly client: SimClient
+  readonly spec: SimulatedClusterSpec
+  readonly apiOf: (ctx: ClientContext) => ApiClient
+  /** Tells the injector that a node that is shutting down has terminated its pods. */
+  readonly powerOff: (machine: string) => FaultSteps<void>
+}
+
+/** The part of a controller manager's protocol that is used here. */
+interface Manager {
+  need(controller: { readonly address: string }): void
+}
+
+/** The part of a supervisor's protocol that is used here. */
+interface Supervisor {
+  setBoot(request: NonNullable<ReturnType<typeof bootRequestFor>>): void
+  setFaults(request: { readonly address: string; readonly faults: unknown }): void
+}
+
+const replyTimeoutMs = 3_000
+
+export class SimulatedHost implements FaultHost {
+  readonly #options: SimulatedHostOptions
+  readonly #machines: readonly PlannedMachine[]
+  readonly #components: SimulatedComponentFaults
+  readonly #kubelets: KubeletConditions
+  readonly #rules: SimulatedApiRules
+  #applied = emptyConditions()
+
+  constructor(options: SimulatedHostOptions) {
+    const { world, client, powerOff } = options
+    this.#options = options
+    this.#machines = options.spec.machines.filter(({ name }) => name !== rootMachine)
+    this.#components = new SimulatedComponentFaults(world, client, () => componentsOf(world, { ...options.spec, machines: this.#machines }))
+    this.#rules = new SimulatedApiRules(world, client, this.#machines)
+    this.#kubelets = new KubeletConditions({
+      after: (delayMs, steps) => this.after(delayMs, steps),
+      perform: work => this.#runFlow(work),
+      clusterMs: () => world.cluster.readAt(world.timeline.nowUs),
+      powerOff
+    })
+  }
+
+  nowMs(): number {
+    return this.#options.world.nowMs
+  }
+
+  after(delayMs: number, steps: () => FaultSteps<unknown>): () => void {
+    let isCancelled = false
+    this.#options.world.at(this.nowMs() + delayMs, () => void (isCancelled || runSteps(steps(), () => {})))
+    return () => {
+      isCancelled = true
+    }
+  }
+
+  parts(): readonly ComponentInfo[] {
+    return this.#components.all()
+  }
+
+  topology({ pods }: TopologyQuery): HostResult<FaultTopology> {
+    const snapshot = (): FaultTopology => ({
+      machines: machinesOf(this.#machines, name => this.#applied.gone.includes(name)),
+      parts: this.parts(),
+      runtimes: ['simulated'],
+      pods: []
+    })
+    const { apiOf } = this.#options
+    if (!pods) return snapshot()
+    return this.#runFlow(function* (ctx): Flow<FaultTopology> {
+      const list = yield* apiOf(ctx).list(resources.pods, { timeoutMs: replyTimeoutMs })
+      return list.ok ? { ...snapshot(), pods: list.value.items.map(podInfoOf) } : { ...snapshot(), podsProblem: list.error.message }
+    })
+  }
+
+  rejectionOf(action: HostAction): string | undefined {
+    if (action.act === 'kill') return this.#components.killRejection(action)
+    if (action.act !== 'terminate' || this.#machines.some(({ name, zone }) => name === action.machine && zone !== undefined))
+      return undefined
+    return `${action.machine} is not a cloud instance: use a cluster with zones`
+  }
+
+  prepare(action: HostAction): HostResult<void> {
+    if (!needsRunningTarget(action)) return undefined
+    const address = action.target
+    const manager = this.#components.managerToStart(address) as Ref<Manager> | undefined
+    if (manager === undefined) return undefined
+    return this.#runFlow(function* () {
+      const { ok } = yield* ask(manager, replyTimeoutMs, 'need', { address })
+      return ok ? undefined : new FaultError(`${address} cannot be started for the fault: ${manager} does not respond`, ['targets', 0])
+    })
+  }
+
+  applyConditions(conditions: FaultConditions): HostResult<void> {
+    const { world, client } = this.#options
+    const before = this.#applied
+    this.#applied = conditions
+    for (const machine of before.gone.filter(name => !conditions.gone.includes(name)))
+      for (const child of this.#childrenOf(machine)) client.tell(supervisorOf(machine), 'add', child)
+    this.#components.applyConditions(conditions)
+    setLinkConditions(world, conditions.links)
+    world.setClocks(conditions.clocks)
+    for (const steps of this.#kubelets.applyConditions(conditions)) runSteps(steps, () => {})
+    setDisks(world, client, conditions.disks, machine => !this.#machines.some(candidate => candidate.name === machine && candidate.hasDisk))
+    if (JSON.stringify(conditions.pods) !== JSON.stringify(before.pods)) this.#setPodFaults(conditions.pods)
+    return this.#rules.enforce(conditions.api)
+  }
+
+  perform(action: HostAction): HostResult<string> {
+    const boot = bootRequestFor(action, this.#machines)
+    if (boot !== undefined) this.#options.client.tell(`${rootMachine}/${machineOf(boot.address)}` as Ref<Supervisor>, 'setBoot', boot)
+    switch (action.act) {
+      case 'kill':
+        return this.#components.kill(action)
+      case 'pause':
+        return `${action.target} is paused`
+      case 'letGo':
+        return this.#rules.release(action.rule)
+      case 'terminate':
+        return this.#terminate(action.machine)
+      case 'killPod':
+      case 'pausePod':
+        return this.#runFlow(() => performOnPod(action))
+      case 'corrupt':
+        return corruptMemberLog(this.#options.world, action.member)
+      default:
+        return unreachable(action)
+    }
+  }
+
+  hitCounts(): HostResult<FaultHitCounts> {
+    return this.#rules.hits
+  }
+
+  /** Sends the pod faults to the supervisors, which keep them for later incarnations of their kubelets. */
+  #setPodFaults(pods: FaultConditions['pods']): void {
+    const faults = pods.length === 0 ? undefined : pods
+    for (const { address, actor } of this.#machines.flatMap(({ children }) => children))
+      if (actor === 'kubelet')
+        this.#options.client.tell(`${rootMachine}/${machineOf(address)}` as Ref<Supervisor>, 'setFaults', { address, faults })
+  }
+
+  #terminate(machine: string): string {
+    this.#components.kill({ act: 'kill', target: machine, power: false, stayDown: true })
+    for (const { address } of this.#childrenOf(machine)) this.#options.client.tell(supervisorOf(machine), 'drop', { address })
+    return `${machine} is terminated: its node is deleted once it counts as NotReady`
+  }
+
+  #childrenOf(machine: string): PlannedMachine['children'] {
+    return this.#machines.find(({ name }) => name === machine)?.children ?? []
+  }
+
+  #runFlow<T>(work: (ctx: ClientContext) => Flow<T | FaultError>): HostResult<T> {
+    return deferFlow(this.#options.world, this.#options.client, work)
+  }
+}

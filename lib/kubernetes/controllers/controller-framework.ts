@@ -1,0 +1,295 @@
+// The framework that all controllers use. A `ControllerDefinition` declares when and how a controller starts. A
+// `ControllerScope` provides its client, informers and reconcile loops, and is driven by the actor that runs it.
+//
+// Controllers are level-triggered, so `reconcile` receives only a key. It is called only after all required informers
+// have synced, and never concurrently for one key. It is retried with backoff until it returns 'done'.
+//
+// A key is reconciled again only after those informers have observed everything that the controller had written by the
+// end of the previous call, so controllers need not track their own writes. In a loop with one worker, this also holds
+// from one key to the next.
+//
+// If a controller is blocked, the reason is published as its `problem` fact.
+
+import {
+  type Clock,
+  type Context,
+  type DeferredReply,
+  type Delay,
+  type Flow,
+  type JoinProtocol,
+  ParallelFlows
+} from '../../runtime/actor/index.js'
+import {
+  ApiClient,
+  type ApiRef,
+  type ApiResult,
+  type ClientContext,
+  EventRecorder,
+  Informer,
+  type InformerOptions,
+  type Lister,
+  type QueueOptions,
+  type Resource,
+  WorkQueue,
+  WriteTracker
+} from '../client/index.js'
+import { type Feature, type Gates, gatesOf } from '../feature-gates/index.js'
+import { type ApiObject, objectKey } from '../object/index.js'
+import { RestMapper } from './discovery.js'
+import type { ControllerOptions } from './options.js'
+import { ProblemTracker } from './problem-tracker.js'
+
+export interface ControllerDefinition {
+  readonly name: string // The name of the controller's actor and the source of its events, such as `replicaset-controller`.
+  /** The controller runs only if this feature gate is enabled. */
+  readonly gate?: Feature
+  /** The controller is started when an object that matches one of these triggers appears. */
+  readonly startTriggers: readonly StartTrigger[]
+  /** The names of other controllers that this one will need. They are started at the same time. */
+  readonly alsoStarts: readonly string[]
+  /**
+   * Delays the start after the first triggering object, on the real clock, so that a controller that only cleans up
+   * does not compete with a rollout. An object that is deleted or terminating starts the controller immediately.
+   */
+  readonly startDelayMs?: number
+  /**
+   * Called with all watched objects during the start delay. If it returns true, the controller has urgent work and
+   * starts immediately.
+   */
+  readonly isUrgent?: (objects: Iterable<ApiObject>) => boolean
+  /**
+   * Always starts the controller when one controller manager takes over from another. A change made while no manager
+   * ran may have left nothing for `startTriggers` to match, such as a rule that was aggregated from a deleted
+   * ClusterRole.
+   */
+  readonly startsOnFailover?: true
+  /**
+   * The controller configures the network of its own process. In a cluster of several processes it runs in each of
+   * them, regardless of leadership.
+   */
+  readonly runsInEveryProcess?: true
+  readonly start: (scope: ControllerScope) => void
+}
+
+export interface StartTrigger {
+  /**
+   * The value `discovered` covers all deletable kinds that the API serves, but only objects that have an owner
+   * reference or a finalizer, or are being deleted.
+   */
+  readonly resource: Resource | 'discovered'
+  /** The kind is served only if this feature gate is enabled. */
+  readonly gate?: Feature
+  /**
+   * Decides from an object's metadata whether the controller is needed. By default any object is enough. The flags give
+   * the type of the watch event.
+   */
+  readonly filter?: (object: ApiObject, deleted: boolean, updated: boolean) => boolean
+  /**
+   * Only objects that exist when the controller manager becomes leader count. Later ones are accompanied by an object
+   * that matches another trigger.
+   */
+  readonly initialListOnly?: true
+}
+
+/** `retry` requeues the key with backoff. `blockedBy` does the same, and gives a reason that may need a person to resolve it. */
+export type ReconcileResult = 'done' | 'retry' | { readonly blockedBy: string }
+
+/**
+ * Returns 'done' if the write succeeded or the object no longer exists. `terminalReasons` lists other error reasons
+ * that need no retry, such as `Conflict` if the competing write will trigger another reconcile anyway.
+ */
+export const doneOrRetry = (result: ApiResult<unknown>, ...terminalReasons: readonly string[]): ReconcileResult =>
+  result.ok || result.error.reason === 'NotFound' || terminalReasons.includes(result.error.reason) ? 'done' : 'retry'
+
+export interface LoopOptions extends QueueOptions {
+  readonly workers?: number
+  readonly reconcile: (key: string) => Flow<ReconcileResult>
+}
+
+export interface ObjectReconcilerOptions<T extends ApiObject> extends InformerOptions<T> {
+  readonly workers?: number
+  /** Returns whether the object needs to be reconciled. By default, every object does. */
+  readonly filter?: (object: T) => boolean
+  readonly reconcile: (object: T) => Flow<ReconcileResult>
+}
+
+/** Gives access to the objects that a controller reconciles. */
+export interface ObjectReconciler<T extends ApiObject> {
+  readonly store: Lister<T>
+  readonly informer: Informer<T>
+  /** Queues the key for another reconcile, immediately or after a delay. */
+  requeue(key: string, afterMs?: number, clock?: Clock): void
+}
+
+interface Loop extends LoopOptions {
+  readonly workers: number
+  readonly queue: WorkQueue
+  activeWorkers: number
+  /**
+   * Keys that have been reconciled, oldest first. Each is marked done in the queue only when the informers have
+   * observed the writes up to its sequence number.
+   */
+  readonly awaitingWrites: { readonly key: string; readonly writeSequence: number }[]
+}
+
+const workersDefault = 5 // The default of kube-controller-manager's --concurrent-*-syncs flags.
+
+type ControllerContext = ClientContext & Pick<Context<JoinProtocol>, 'port' | 'show'>
+
+export class ControllerScope {
+  readonly ctx: ControllerContext
+  readonly client: ApiClient
+  readonly options: ControllerOptions
+  readonly gates: Gates
+  readonly #requiredInformers: Informer<ApiObject>[] = []
+  readonly #writes: WriteTracker
+  readonly #problems = new ProblemTracker()
+  #publishedProblem = { text: '', dueMs: Number.POSITIVE_INFINITY }
+  readonly #loops: Loop[] = []
+  readonly joins: ParallelFlows
+  /** Resolves the kind in an owner reference or a scale target to a resource. */
+  readonly kinds: RestMapper
+
+  constructor(
+    ctx: ControllerContext,
+    apiservers: readonly ApiRef[],
+    options: ControllerOptions,
+    reply: (deferredReply: DeferredReply<void>) => void,
+    fieldManager = 'kube-controller-manager'
+  ) {
+    this.ctx = ctx
+    this.options = options
+    this.gates = gatesOf(options.gates)
+    this.joins = new ParallelFlows(ctx, reply)
+    this.#writes = new WriteTracker(ctx)
+    this.client = new ApiClient(ctx, { apiservers, fieldManager, writes: this.#writes })
+    this.kinds = new RestMapper(this.client)
+  }
+
+  recorder(component: string): EventRecorder {
+    return new EventRecorder(this.ctx, this.client, { component })
+  }
+
+  /**
+   * Starts an informer that must sync before any loop runs. Use it for a built-in kind without which the controller
+   * would make harmful decisions.
+   */
+  informer<T extends ApiObject>(options: InformerOptions<T>): Informer<T> {
+    const informer = this.optionalInformer(options)
+    this.#requiredInformers.push(informer as unknown as Informer<ApiObject>)
+    this.#writes.trackInformer(informer as unknown as Informer<ApiObject>)
+    return informer
+  }
+
+  /**
+   * Starts an informer that the loops do not wait for. Use it for a kind that only part of the work needs, or that may
+   * be removed or never be readable.
+   */
+  optionalInformer<T extends ApiObject>(options: InformerOptions<T>): Informer<T> {
+    const informer = new Informer<T>(this.ctx, this.client, options)
+    this.#problems.watch(informer as unknown as Informer<ApiObject>, this.ctx.nowMs)
+    informer.start()
+    return informer
+  }
+
+  /** Stops an optional informer. */
+  release(informer: Informer<ApiObject>): void {
+    informer.stop()
+    this.#problems.unwatch(informer)
+  }
+
+  loop(options: LoopOptions): WorkQueue {
+    const queue = new WorkQueue(this.ctx, options)
+    this.#loops.push({ workers: workersDefault, ...options, queue, activeWorkers: 0, awaitingWrites: [] })
+    return queue
+  }
+
+  /**
+   * Sets up the usual controller pattern, which reconciles each object of a kind when it is added or updated.
+   * `reconcile` receives the latest cached state.
+   */
+  reconcileEach<T extends ApiObject>({
+    workers,
+    filter = () => true,
+    reconcile,
+    ...options
+  }: ObjectReconcilerOptions<T>): ObjectReconciler<T> {
+    const informer = this.informer<T>(options)
+    const reconcileKey = function* (key: string): Flow<ReconcileResult> {
+      const object = informer.store.get(key)
+      return object === undefined || !filter(object) ? 'done' : yield* reconcile(object)
+    }
+    const queue = this.loop({ reconcile: reconcileKey, ...(workers === undefined ? {} : { workers }) })
+    const enqueue = (object: T): void => {
+      if (filter(object)) queue.add(objectKey(object.metadata))
+    }
+    informer.addHandler({ add: enqueue, update: (_, object) => enqueue(object) })
+    return { store: informer.store, informer, requeue: (key, afterMs = 0, clock = 'cluster') => queue.addAfter(key, afterMs, clock) }
+  }
+
+  get synced(): boolean {
+    return this.#requiredInformers.every(informer => informer.synced)
+  }
+
+  /** Starts workers for the queued keys. Call it after every batch of messages, and when the time from `dueMs` is reached. */
+  settled(): void {
+    // Keys that are due are queued even if no worker is free, so that `dueMs` is never in the past.
+    for (const { queue } of this.#loops) queue.wake()
+    this.#writes.pruneObserved()
+    this.#publishProblems()
+    if (!this.synced) return
+    for (const loop of this.#loops) {
+      for (; loop.activeWorkers < loop.workers; ) {
+        const key = this.#take(loop)
+        if (key === undefined) break
+        loop.activeWorkers++
+        this.ctx.run(this.#work(loop, key))
+      }
+    }
+  }
+
+  dueMs(clock: Clock): number {
+    const queuesMs = Math.min(Number.POSITIVE_INFINITY, ...this.#loops.map(({ queue }) => queue.dueMs(clock)))
+    return clock === 'real' ? Math.min(queuesMs, this.#publishedProblem.dueMs, this.#writes.dueMs) : queuesMs
+  }
+
+  delays(): Delay[] {
+    return this.#loops.flatMap(({ queue }) => queue.delays())
+  }
+
+  /** Runs the flows concurrently and waits for all of them. Returns their results in the same order. */
+  all<R>(flows: readonly Flow<R>[]): Flow<R[]> {
+    return this.joins.all(flows)
+  }
+
+  #publishProblems(): void {
+    const current = this.#problems.summaryAt(this.ctx.nowMs)
+    if (current.text !== this.#publishedProblem.text) this.ctx.show(current.text === '' ? {} : { problem: current.text })
+    this.#publishedProblem = current
+  }
+
+  #take({ queue, awaitingWrites, workers }: Loop): string | undefined {
+    const first = awaitingWrites.findIndex(({ writeSequence }) => !this.#writes.isObserved(writeSequence))
+    for (const { key } of awaitingWrites.splice(0, first < 0 ? awaitingWrites.length : first)) queue.done(key)
+    return workers === 1 && awaitingWrites.length > 0 ? undefined : queue.take()
+  }
+
+  *#work(loop: Loop, first: string): Flow<void> {
+    for (let key: string | undefined = first; key !== undefined; key = this.#take(loop)) {
+      let outcome: ReconcileResult
+      try {
+        outcome = yield* loop.reconcile(key)
+      } catch (error) {
+        // An exception on one object must not stop the controller from processing the others.
+        const detail = error instanceof Error ? (error.stack ?? error.message) : String(error)
+        this.ctx.log('reconcile failed', { key, detail })
+        outcome = 'retry'
+      }
+      loop.awaitingWrites.push({ key, writeSequence: this.#writes.lastSequence })
+      this.#problems.record(key, typeof outcome === 'string' ? undefined : outcome.blockedBy, this.ctx.nowMs)
+      if (outcome === 'done') loop.queue.forget(key)
+      else loop.queue.addRateLimited(key, 'real')
+    }
+    loop.activeWorkers--
+  }
+}

@@ -1,0 +1,165 @@
+// Creates the components of a kubelet and connects them, as upstream's `NewMainKubelet` does.
+
+import { cryptoPort } from '../../io/crypto/index.js'
+import { foldersPort } from '../../io/driver-directories/index.js'
+import { grpcPort } from '../../io/grpc/index.js'
+import { grpcHealthPort } from '../../io/grpc-health/index.js'
+import { httpPort } from '../../io/http/index.js'
+import { localGrpcPort } from '../../io/local-grpc/index.js'
+import { socketsPort } from '../../io/sockets/index.js'
+import { textFilesPort } from '../../io/text-files/index.js'
+import type { Context, Flow } from '../../runtime/actor/index.js'
+import { ApiClient, EventRecorder, type NodeUsage } from '../client/index.js'
+import { gatesOf, versionOf } from '../feature-gates/index.js'
+import type { Pod } from '../kinds/index.js'
+import type { ContainerReport, ContainerRuntime } from './container-runtime-interface.js'
+import { defaultBackOff, reducedBackOff } from './crash-back-off.js'
+import { Evictor } from './eviction/evictor.js'
+import { NodePressure } from './eviction/node-pressure.js'
+import { ServiceCache } from './inputs/service-cache.js'
+import { resolveNodeConfig } from './node/node-config.js'
+import { NodeAgent, resolveNodeIntervals } from './node/registration-and-heartbeat.js'
+import type { NodeRuntimes } from './node/runtime-selection.js'
+import { NodeShutdown } from './node/shutdown.js'
+import { UsageCollector } from './node/usage-collector.js'
+import type { KubeletOptions } from './options.js'
+import { KubeletPlugins, type KubeletPluginsOptions } from './plugins/kubelet-plugins.js'
+import { PodFaults } from './pod-faults.js'
+import { PodAddressAllocator } from './pods/pod-address-allocator.js'
+import { RuntimeMonitor } from './pods/runtime-monitor.js'
+import { PodWorkers } from './pods/workers.js'
+import { KubeletAuth } from './server/auth.js'
+import { KubeletServer } from './server/kubelet-server.js'
+import { kubeletPort, listenAsKubelet } from './server/listener.js'
+import { ContainerRequests } from './server/logs-exec-kill-handlers.js'
+import { isMirror } from './static-pods/mirror-pod.js'
+import { StaticPods } from './static-pods/static-pods.js'
+import { SyncLoop } from './sync-loop.js'
+import { ObjectWatches } from './volumes/configmap-secret-watches.js'
+
+/** The kinds of I/O port that the kubelet's components use. */
+export const kubeletPortKinds = [socketsPort, grpcHealthPort, httpPort, textFilesPort, localGrpcPort, foldersPort, grpcPort, cryptoPort]
+
+/** The components that the kubelet actor's handlers call. */
+export interface KubeletComponents {
+  readonly workers: PodWorkers
+  readonly syncLoop: SyncLoop
+  readonly runtimeMonitor: RuntimeMonitor
+  readonly containerRequests: ContainerRequests
+  readonly server: KubeletServer
+  readonly evictor: Evictor
+  readonly shutdown: NodeShutdown
+  /** This is undefined if the kubelet has no directory on the host. */
+  readonly plugins: KubeletPlugins | undefined
+  readonly measureUsage: () => Flow<NodeUsage>
+  /** Registers the node, opens the HTTPS server and starts the sync loop. */
+  readonly start: () => void
+}
+
+/** The callbacks through which container runtimes notify the kubelet. */
+export interface RuntimeListener {
+  /** Only the simulated runtime calls this. The actors of the other runtimes send a message instead. */
+  readonly containerExited: (report: ContainerReport) => void
+  /** Reports that a runtime's actor is running, so that the kubelet can monitor it. */
+  readonly actorResponded: (address: string, runtime: ContainerRuntime) => void
+  /** Reports a change that belongs in the Node's status. */
+  readonly statusChanged: () => void
+}
+
+/** The actor must call `workers.wake()` when its timer `pods` fires. */
+export function assembleKubelet(
+  ctx: Context<unknown, 'pods'>,
+  options: KubeletOptions,
+  createRuntimes: (listener: RuntimeListener) => NodeRuntimes
+): KubeletComponents {
+  const { node, tls } = options
+  const facts = resolveNodeConfig(options, { version: versionOf(gatesOf(options.gates)), ...(tls !== undefined && { port: kubeletPort }) })
+  const client = new ApiClient(ctx, { apiservers: options.apiservers, fieldManager: 'kubelet' })
+
+  // The components depend on each other, so these callbacks refer to components that are created further down.
+  const statusChanged = (): void => agent.requestStatusUpdate()
+  const listPods = (): readonly Pod[] => [...workers.values()].map(({ pod }) => pod)
+  const measureUsage = (): Flow<NodeUsage> => usageCollector.collect()
+
+  const runtimes = createRuntimes({
+    containerExited: report => workers.handleExit(report),
+    actorResponded: (address, runtime) => runtimeMonitor.monitor(address, runtime),
+    statusChanged
+  })
+  const plugins = createPlugins(ctx, client, options, {
+    onStatusChange: statusChanged,
+    onHealthChange: () => workers.deviceHealthChanged(),
+    pods: listPods
+  })
+  const podHost = { ...createPodDependencies(ctx, client, options), ...plugins, runtimes, facts }
+  const { recorder } = podHost
+  const pressure = new NodePressure()
+  const workers: PodWorkers = new PodWorkers(ctx, podHost, pressure, delayMs => ctx.timer('pods', 'cluster', delayMs))
+  const runtimeMonitor = new RuntimeMonitor(ctx, workers)
+  const containerRequests = new ContainerRequests(workers)
+
+  const evictionDependencies = { ctx, recorder, pressure, workers: () => [...workers.values()], onStatusChange: statusChanged }
+  const evictor = new Evictor({ ...evictionDependencies, runtimes, facts, usage: measureUsage })
+  const shutdown = new NodeShutdown({ ...evictionDependencies, node })
+  const usageCollector = new UsageCollector({ ctx, workers, runtimes, evictor })
+  const server = new KubeletServer(
+    { ctx, http: ctx.port(httpPort), workers, runtimes, facts, usage: measureUsage, csiDrivers: plugins?.csiDrivers },
+    new KubeletAuth(ctx, client, node)
+  )
+  const syncLoop = new SyncLoop({ ctx, client, node, workers, runtimes, runtimeMonitor, evictor, plugins })
+  const agent = new NodeAgent(ctx, client, recorder, {
+    facts,
+    pressure,
+    runtime: runtimes.defaultRuntime,
+    ...resolveNodeIntervals(options, !runtimes.defaultRuntime.capabilities.programs),
+    ...(plugins && { plugins: () => plugins.status }),
+    onRegistered: () => {
+      // Static pods start after the node has registered. An invalid manifest is reported in a single Event, which the
+      // API might not accept before then.
+      new StaticPods({ ctx, client, recorder, mirrors: () => listPods().filter(isMirror) }, options).start()
+      syncLoop.handleNodeRegistered()
+    }
+  })
+  const start = (): void => {
+    agent.start()
+    if (tls !== undefined) ctx.run(listenAsKubelet(ctx, facts.hostIp, tls))
+    ctx.run(syncLoop.run())
+  }
+  return { workers, syncLoop, runtimeMonitor, containerRequests, server, evictor, shutdown, plugins, measureUsage, start }
+}
+
+/** Creates the clients, caches and settings that all pod workers of the node share. */
+function createPodDependencies(ctx: Context<unknown>, client: ApiClient, options: KubeletOptions) {
+  const gates = gatesOf(options.gates)
+  return {
+    ctx,
+    client,
+    recorder: new EventRecorder(ctx, client, { component: 'kubelet', host: options.node }),
+    sockets: ctx.port(socketsPort),
+    health: ctx.port(grpcHealthPort),
+    crypto: () => ctx.port(cryptoPort),
+    addresses: new PodAddressAllocator(options.podPrefix),
+    objects: new ObjectWatches(ctx, client),
+    services: new ServiceCache(ctx, client),
+    faults: new PodFaults(options.faults),
+    podDelayMs: options.podDelayMs ?? 0,
+    gates,
+    crashBackOff: gates.has('ReduceDefaultCrashLoopBackOffDecay') ? reducedBackOff : defaultBackOff
+  }
+}
+
+function createPlugins(
+  ctx: Context<unknown>,
+  client: ApiClient,
+  { root, node, gates }: KubeletOptions,
+  callbacks: Pick<KubeletPluginsOptions, 'onStatusChange' | 'onHealthChange' | 'pods'>
+): KubeletPlugins | undefined {
+  if (root === undefined) return undefined
+  const ports = {
+    local: ctx.port(localGrpcPort),
+    files: ctx.port(textFilesPort),
+    folders: ctx.port(foldersPort),
+    server: ctx.port(grpcPort)
+  }
+  return new KubeletPlugins({ ctx, client, node, root, gates: gatesOf(gates), ...callbacks, ...ports })
+}

@@ -1,0 +1,125 @@
+// Stops the containers of one pod. It runs the preStop hook, sends the stop signal, and sends SIGKILL when the grace
+// period expires.
+//
+// The signal is sent only after the hook has finished. If the whole pod terminates, it also waits for the containers
+// that must stop earlier. No container outlives its grace period.
+
+import { type Delay, delay, type Flow, type FlowHandle } from '../../../runtime/actor/index.js'
+import type { Container, LifecycleHandler, Pod } from '../../kinds/index.js'
+import type { ContainerView, PodTermination, PodView } from '../container-view.js'
+import { type ContainerStop, isReadyToTerminate } from '../pod-sync-plan.js'
+import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
+import { isSimulated } from '../probes/prober.js'
+import type { ContainerRecord } from './container-record.js'
+import { graceMs, graceSecondsMin, killingEventMessage, runHook } from './termination.js'
+
+const killRepeatMs = 5_000 // SIGKILL is repeated at this interval until the container exits.
+
+export interface ContainerStopsOwner {
+  readonly pod: Pod
+  readonly podIp: string
+  /** Whether the Pod object has been removed from the API. */
+  readonly isGone: boolean
+  view(name: string): ContainerView | undefined
+  track(run: FlowHandle): void
+  /** Called when a preStop hook has finished. */
+  sync(): void
+}
+
+interface StopState {
+  readonly cause: ContainerStop['stopReason']
+  killAtMs: number
+  isHookDone: boolean // True if the preStop hook has finished, or if there is none.
+  isSignalled: boolean
+}
+
+export class ContainerStops {
+  readonly #host: PodHost
+  readonly #owner: ContainerStopsOwner
+  #stopping: Map<string, StopState> | undefined // Keyed by container name. The map is allocated on the first stop.
+
+  constructor(host: PodHost, owner: ContainerStopsOwner) {
+    this.#host = host
+    this.#owner = owner
+  }
+
+  /** Starts to stop the container run `id`. `ending` is set if the whole pod is terminating. */
+  start({ container, init }: ContainerRecord, cause: ContainerStop['stopReason'], id: string, ending: PodTermination | undefined): void {
+    const { pod } = this.#owner
+    this.#host.recorder.event(eventReferenceOf({ pod, container, init }), 'Normal', 'Killing', killingEventMessage(container, cause))
+    const timeoutMs = graceMs(pod, container, cause, ending?.graceSeconds)
+    const hook = cause === 'all' ? undefined : container.lifecycle?.preStop
+    const stopping = { cause, killAtMs: this.#host.ctx.clusterMs + timeoutMs, isHookDone: false, isSignalled: false }
+    this.#stopping ??= new Map()
+    this.#stopping.set(container.name, stopping)
+    if (hook === undefined && this.#delayMs === 0) stopping.isHookDone = true
+    else this.#owner.track(this.#host.ctx.run(this.#preStop({ container, init }, id, stopping, hook, timeoutMs)))
+  }
+
+  /** Called when a container has exited. Returns why it was being stopped, or undefined if it exited by itself. */
+  end(name: string): ContainerStop['stopReason'] | undefined {
+    const cause = this.#stopping?.get(name)?.cause
+    this.#stopping?.delete(name)
+    return cause
+  }
+
+  /**
+   * Signals the containers that are next in order, and kills those whose grace period has expired. Returns the time of
+   * the next check.
+   */
+  run(records: Iterable<ContainerRecord>, view: PodView, nowMs: number): number {
+    let wakeAtMs = Number.POSITIVE_INFINITY
+    for (const { container } of records) {
+      const stopping = this.#stopping?.get(container.name)
+      const run = this.#owner.view(container.name)?.run
+      if (stopping === undefined || run?.phase !== 'running') continue
+      // A second deletion may shorten the grace period.
+      if (view.termination?.cause === 'deleted') {
+        stopping.killAtMs = Math.min(stopping.killAtMs, nowMs + graceMs(this.#owner.pod, container, 'pod'))
+      }
+      if (stopping.killAtMs <= nowMs || this.#shouldSignal(stopping, container, view)) {
+        const { isSignalled } = stopping
+        stopping.killAtMs = isSignalled ? nowMs + killRepeatMs : Math.max(stopping.killAtMs, nowMs + graceSecondsMin * 1000)
+        stopping.isSignalled = true
+        // A simulated runtime reports the exit synchronously during this call.
+        this.#host.runtime.stop(run.id, isSignalled ? 'SIGKILL' : undefined)
+      }
+      wakeAtMs = Math.min(wakeAtMs, stopping.killAtMs)
+    }
+    return wakeAtMs
+  }
+
+  /**
+   * Returns the remaining grace periods of stopping containers. Simulated containers are left out, because they exit as
+   * soon as they are signalled.
+   */
+  delays(records: Iterable<ContainerRecord>, nowMs: number): Delay[] {
+    return [...records].flatMap(({ container }) => {
+      const stopping = this.#stopping?.get(container.name)
+      return stopping === undefined || isSimulated(this.#host, container) ? [] : [{ inMs: stopping.killAtMs - nowMs }]
+    })
+  }
+
+  get #delayMs(): number {
+    return this.#owner.isGone ? 0 : this.#host.podDelayMs
+  }
+
+  #shouldSignal({ isSignalled, isHookDone, cause }: StopState, container: Container, view: PodView): boolean {
+    return !isSignalled && isHookDone && (cause !== 'pod' || isReadyToTerminate(this.#owner.pod, view, container))
+  }
+
+  *#preStop(
+    { container, init }: Pick<ContainerRecord, 'container' | 'init'>,
+    id: string,
+    stopping: StopState,
+    hook: LifecycleHandler | undefined,
+    timeoutMs: number
+  ): Flow<void> {
+    const { pod, podIp } = this.#owner
+    if (hook !== undefined) yield* runHook(this.#host, { pod, container, init, id, podIp }, 'PreStop', hook, timeoutMs)
+    if (this.#delayMs > 0) yield* delay(this.#delayMs)
+    if (this.#stopping?.get(container.name) !== stopping) return
+    stopping.isHookDone = true
+    this.#owner.sync()
+  }
+}

@@ -1,0 +1,120 @@
+// Implements `cluster.run`: installs what a command needs in the cluster, and creates a Program for it.
+
+import { existsSync, readFileSync, statSync } from 'node:fs'
+import { resolve } from 'node:path'
+import type { FollowParams, HistoryOptions } from '../../cluster/index.js'
+import { findExecutable } from '../../io/process/node/index.js'
+import { isMap } from '../../kubernetes/object/index.js'
+import type { Client } from '../client.js'
+import type { Account } from '../user-kubeconfigs.js'
+import { install, webhooksOf } from './apply-installation.js'
+import { createIsolatedNetwork, hostNetwork } from './linux-namespaces.js'
+import { checkOptions, type OptionTypes } from './options.js'
+import { Program, type Programs, type ReplicaOptions, replicaOptionTypes } from './program-under-test.js'
+import { type InstallOptions, readInstallation } from './read-installation.js'
+import { freeLeases } from './release-leases.js'
+import { WebhookRelay, webhookFolder } from './webhook-relay.js'
+
+export interface RunOptions extends InstallOptions, ReplicaOptions {
+  /** The program's working directory. Default: the working directory of this process. */
+  readonly cwd?: string
+  /** Runs the program in its own network, where it reaches only the API, so that hard-coded ports do not collide. Linux only. */
+  readonly isolate?: boolean
+  /** Gives the program the token, CA and variables with which it would log in from a pod. This needs Linux and a mount namespace. */
+  readonly inCluster?: boolean
+  /**
+   * `true` makes a Node program follow the cluster's clock, and rejects a program that does not. `false` keeps real time. By default, a
+   * Go program follows if it was built with the flag from `kabuki clock go-flag`.
+   */
+  readonly clock?: boolean
+}
+
+export interface ProgramHost {
+  readonly api: string
+  readonly client: Client
+  readonly programs: Programs
+  /** Returns the next number, starting at 1. */
+  count(what: 'groups' | 'users'): number
+  kubeconfigFor(account: Account): Promise<string>
+  tokenFor(client: { readonly user: string; readonly groups: readonly string[] }): Promise<string>
+  certificate(): Promise<{ readonly cert: string; readonly key: string; readonly ca: string }>
+  follow(params: FollowParams): Promise<boolean>
+  history(options: HistoryOptions): Promise<readonly unknown[]>
+  leaseWriters(): Promise<Readonly<Record<string, string>>>
+}
+
+const optionTypes: OptionTypes = {
+  ...{ crds: undefined, rbac: undefined, webhooks: undefined, namespace: 'string', env: undefined, cwd: 'string', isolate: 'boolean' },
+  inCluster: 'boolean',
+  clock: 'boolean',
+  ...replicaOptionTypes
+}
+const certificateFolders = ['.', `${webhookFolder}/serving-certs`]
+
+/** Rejects an invalid command, option or file before it installs anything. */
+export async function run(host: ProgramHost, command: readonly string[], options: RunOptions): Promise<Program> {
+  const { client } = host
+  const { words, cwd } = readCommand(command, options)
+  const installation = readInstallation(options)
+  const { namespace, grants, skipped } = installation
+  const { cert, key, ca } = await host.certificate()
+  const certificates = Object.entries({ 'tls.crt': cert, 'tls.key': key, 'ca.crt': ca })
+  const webhooks = installation.objects.flatMap(({ object }) => webhooksOf(object))
+  const relay = webhooks.length === 0 ? undefined : new WebhookRelay(ca)
+  const group = `kabuki:programs:${host.count('groups')}`
+  const identity = async () => {
+    const user = `program-${host.count('users')}`
+    const groups = grants === undefined ? [group, 'system:masters'] : [group]
+    const kubeconfig = readFileSync(await host.kubeconfigFor({ user, groups, namespace }), 'utf8')
+    return { user, kubeconfig, login: options.inCluster ? { token: await host.tokenFor({ user, groups }), 'ca.crt': ca } : undefined }
+  }
+  const { hostname, port } = new URL(host.api)
+  const service = options.inCluster && { KUBERNETES_SERVICE_HOST: hostname, KUBERNETES_SERVICE_PORT: port }
+  try {
+    const roles = await install(client, installation, group, relay && { port: await relay.listen(), ca })
+    return await Program.of(
+      {
+        ...{ words, cwd, group, namespace, roles, webhooks, skipped, relay, identity },
+        env: { PATH: process.env.PATH ?? '', ...service, ...installation.env, ...options.env },
+        files: Object.fromEntries(certificateFolders.flatMap(folder => certificates.map(([name, text]) => [`${folder}/${name}`, text]))),
+        wordsOf: other => readCommand(other, { ...options, cwd }).words,
+        programs: host.programs,
+        clock: {
+          isWanted: options.clock,
+          ask: host.follow,
+          hasAsked: async user => (await host.history({ user, reads: true })).length > 0
+        },
+        network: async () => (options.isolate === true ? createIsolatedNetwork(Number(port), relay !== undefined) : hostNetwork),
+        freeLeases: async user => freeLeases(client, user, await host.leaseWriters())
+      },
+      options
+    )
+  } catch (error) {
+    relay?.close()
+    throw error
+  }
+}
+
+/** Validates the command and the options, and finds the program's absolute path. This needs no cluster. */
+export function readCommand(command: readonly string[], options: RunOptions): { readonly words: readonly string[]; readonly cwd: string } {
+  if (!Array.isArray(command) || !command[0] || command.some(arg => typeof arg !== 'string'))
+    throw new TypeError("the command must be an array of strings, such as ['./bin/manager', '--leader-elect']")
+  checkOptions('run', options, optionTypes)
+  if (!isMap(options.env ?? {})) throw new TypeError("env must be an object, such as { LOG_LEVEL: 'debug' }")
+  for (const [name, value] of Object.entries(options.env ?? {}))
+    if (typeof value !== 'string') throw new TypeError(`env: the value of ${name} is not a string`)
+  const cwd = resolve(options.cwd ?? '.')
+  if (statSync(cwd, { throwIfNoEntry: false })?.isDirectory() !== true) throw new Error(`cwd: folder ${cwd} not found`)
+  const [name, ...rest] = command as [string, ...string[]]
+  const program = findExecutable(name, options.env?.PATH ?? process.env.PATH ?? '', cwd)
+  if (program === undefined) throw new Error(notRunnableMessage(name, cwd))
+  return { words: [program, ...rest], cwd }
+}
+
+function notRunnableMessage(name: string, cwd: string): string {
+  const exists = existsSync(resolve(cwd, name))
+  if (!exists && /\s/.test(name)) return `program ${JSON.stringify(name)} not found: pass each argument as a separate string`
+  if (!name.includes('/')) return `program ${name} not found on the PATH${exists ? `: write ./${name} for the one in ${cwd}` : ''}`
+  if (!exists) return `program ${name} not found in ${cwd}: build it first`
+  return `${name} is not executable: put its interpreter before it, or make it executable`
+}

@@ -1,0 +1,126 @@
+import t from 'tap'
+import { generatePlans, learnReference, normalizeObjectName, outlineOf, type RecordedRun } from '../../lib/explore/analysis/index.js'
+import { RunScript } from './fake-run-builder.js'
+
+const watchInfo = { watched: ['widgets', 'secrets', 'configmaps'], listedAtAnyVersion: ['widgets'] }
+
+/** Builds the run of an operator that creates a ConfigMap and a Secret with a generated name, and optionally uses a finalizer. */
+function buildRun({ hasFinalizer = false, isSlow = false } = {}): RecordedRun {
+  const script = new RunScript()
+  const { user, operator, kubernetes } = script
+  const createObjects = () => {
+    const secret = `Secret key-${script.randomSuffix()}`
+    user.put('Widget web')
+    operator.put(secret, { metadata: { generateName: 'key-' } })
+    operator.put('ConfigMap web', { data: { size: '0' } })
+    operator.put('ConfigMap web', { data: { size: '1' } })
+    return secret
+  }
+  script.step('start', watchInfo)
+  script.step('create', watchInfo)
+  const secret = createObjects()
+  if (isSlow) operator.put('ConfigMap web', { data: { size: '1' } })
+  script.step('grow', watchInfo)
+  user.put('Widget web', { spec: { size: 2 } })
+  operator.put('ConfigMap web', { data: { size: '2' } })
+  script.step('delete', watchInfo)
+  if (hasFinalizer) user.put('Widget web', { metadata: { deletionTimestamp: script.time() } })
+  ;(hasFinalizer ? operator : user).remove('Widget web')
+  for (const key of [secret, 'ConfigMap web']) kubernetes.remove(key)
+  script.step('again', watchInfo)
+  createObjects()
+  const run = script.run()
+  // Attribute the Widget writes that are not the operator's to the user who applies the steps.
+  for (const entry of run.history as any[])
+    if (entry.resource === 'widgets' && entry.user === undefined)
+      Object.assign(entry, { user: 'kubernetes-admin' }, run.steps[3]?.changes[0]?.revision === entry.revision && { verb: 'delete' })
+  return run
+}
+
+function plansFor(runs: RecordedRun[]) {
+  const { reference } = learnReference(runs)
+  if (reference === undefined) throw new Error('the runs do not agree')
+  return generatePlans(outlineOf(reference.runs, (run, name) => normalizeObjectName(reference, run, name)))
+}
+
+const idsOf = (runs: RecordedRun[], kind: string) => plansFor(runs).flatMap(plan => (plan.kind === kind ? [plan.id] : []))
+const threeRuns = (options = {}) => [buildRun(options), buildRun(options), buildRun(options)]
+
+t.test('a write gets one plan with a descriptive id if all reference runs have it', async t => {
+  const ids = [
+    'kill:create:create:secrets:key-_:1',
+    'kill:create:create:configmaps:web:1',
+    'kill:create:update:configmaps:web:1',
+    'kill:grow:update:configmaps:web:1'
+  ]
+  t.strictSame(idsOf(threeRuns(), 'kill'), ids)
+  t.strictSame(idsOf([buildRun({ isSlow: true }), buildRun(), buildRun()], 'kill'), ids, 'a write that occurs in only one run gets no plan')
+  const [first] = plansFor(threeRuns())
+  t.strictSame(first?.write, { verb: 'create', resource: 'secrets', namespace: 'default', name: 'key-*', nth: 1 })
+})
+
+t.test('plan ids are unique, shell-safe and deterministic', async t => {
+  const ids = plansFor(threeRuns()).map(({ id }) => id)
+  t.equal(new Set(ids).size, ids.length)
+  t.match(ids.join(''), /^[\w:.+-]+$/)
+  t.strictSame(
+    plansFor(threeRuns()).map(({ id }) => id),
+    ids
+  )
+})
+
+t.test('the first plans each have a different fault kind', async t => {
+  const kinds = plansFor(threeRuns()).map(({ kind }) => kind)
+  t.strictSame(kinds.slice(0, 9), ['kill', 'old-list', 'lose', 'lose-late', 'late', 'gap', 'break', 'down', 'restart'])
+})
+
+t.test('only faults that can occur in a real cluster are planned', async t => {
+  const skipping = (runs: RecordedRun[]) => plansFor(runs).flatMap(({ id, skips }) => (skips ? [id] : []))
+  t.strictSame(skipping(threeRuns()), ['gap:delete:and:again', 'down:delete:and:again'])
+  t.strictSame(skipping(threeRuns({ hasFinalizer: true })), [], 'a finalizer delays a deletion until the operator has seen it')
+  const resources = plansFor(threeRuns()).flatMap(({ kind, resource }) => (kind === 'old-list' ? [resource] : []))
+  t.strictSame([...new Set(resources)], ['widgets'], 'a consistent list is never stale')
+  t.strictSame(idsOf(threeRuns(), 'leader'), [], 'an operator without a lease gets no leader plan')
+})
+
+t.test('a lost response with a lagging watch is planned only for watched kinds, generated names first', async t => {
+  const ids = idsOf(threeRuns(), 'lose-late')
+  t.strictSame([ids[0], ids.length], ['lose-late:create:create:secrets:key-_:1', 4])
+  const runs = threeRuns()
+  for (const step of runs.flatMap(({ steps }) => steps)) Object.assign(step, { watched: ['widgets'] })
+  t.strictSame(idsOf(runs, 'lose-late'), [])
+})
+
+t.test('only an update, or a patch with a resource version, can conflict', async t => {
+  const withPatch = (overrides = {}) =>
+    threeRuns().map(run => {
+      Object.assign(run.steps[2].requests[0], { verb: 'patch', ...overrides })
+      return run
+    })
+  const update = 'conflict:create:update:configmaps:web:1'
+  t.strictSame(idsOf(withPatch(), 'conflict'), [update])
+  t.strictSame(idsOf(withPatch({ versioned: true }), 'conflict'), [update, 'conflict:grow:patch:configmaps:web:1'])
+})
+
+t.test('read faults target the first reads of an object and the first read after a write', async t => {
+  const runs = threeRuns().map(run => {
+    const [write] = run.steps[2].requests
+    const reads = [-4, -3, -2, 1, 2].map(offset => ({ ...write, verb: 'get', sequence: write.sequence + offset }))
+    Object.assign(run.steps[2], { reads: [...reads, { ...reads[0], verb: 'list', resource: 'secrets', name: '' }] })
+    return run
+  })
+  const get = 'read:grow:get:configmaps:web'
+  t.strictSame(idsOf(runs, 'read'), [`${get}:1`, `${get}:4`, 'read:grow:list:secrets:all:1', `${get}:2`])
+})
+
+t.test('a stale list can show a deletion after the object was recreated', async t => {
+  const plan = plansFor(threeRuns({ hasFinalizer: true })).find(({ id }) => id === 'old-list:again:widgets:in:delete')
+  t.hasStrict(plan, { step: 'again', asOf: { step: 'delete', moment: 'applied' } })
+})
+
+t.test('a run continues past its fault if the in-memory state of the operator can still be wrong', async t => {
+  const lastSteps = Object.fromEntries(plansFor(threeRuns()).map(({ id, lastStep }) => [id, lastStep]))
+  t.equal(lastSteps['kill:create:create:configmaps:web:1'], undefined)
+  t.equal(lastSteps['lose:create:create:configmaps:web:1'], 'grow')
+  t.equal(lastSteps['restart:create'], 'delete')
+})

@@ -1,0 +1,73 @@
+// Tests the checks that apply when a new version of an operator takes over from the old one.
+
+import t from 'tap'
+import { findAnomalies, learnReference } from '../../lib/explore/analysis/index.js'
+import { RunScript } from './fake-run-builder.js'
+
+const pod = (image: string) => ({ spec: { containers: [{ name: 'main', image }] } })
+
+function startScript(configMapName: string, image: string): RunScript {
+  const script = new RunScript()
+  script.step('start')
+  script.step('create')
+  script.user.put('Widget web')
+  script.operator.put(`ConfigMap ${configMapName}`)
+  script.operator.put('PersistentVolumeClaim web')
+  script.operator.put('Pod web-0', pod(image))
+  return script
+}
+
+const { reference } = learnReference([1, 2, 3].map(() => startScript('new', 'web:2').run()))
+
+function keysAfter(configMapName: string, image: string, takeOver: (script: RunScript) => void): string[] {
+  const script = startScript(configMapName, image)
+  script.fire()
+  script.restart()
+  takeOver(script)
+  return findAnomalies(reference, script.run({ kind: 'upgrade', step: 'create' })).map(({ key }) => key)
+}
+
+t.test('only the state after the takeover counts, and a migration may replace objects and run commands', async t => {
+  const migrate = (script: RunScript) => {
+    script.operator.put('ConfigMap new')
+    script.exec('web-0', 'migrate')
+  }
+  t.strictSame(keysAfter('old', 'web:2', migrate), ['extra:configmap:default/old'])
+  const cleanUp = (script: RunScript) => {
+    migrate(script)
+    script.operator.remove('ConfigMap old')
+  }
+  t.strictSame(keysAfter('old', 'web:2', cleanUp), [])
+})
+
+t.test('a pod that restarts and a claim that is recreated are reported, although the state is right', async t => {
+  const restarted = ['restarted:pod:default/web-N']
+  t.strictSame(
+    keysAfter('new', 'web:2', ({ operator }) => operator.replace('Pod web-0')),
+    restarted
+  )
+  t.strictSame(
+    keysAfter('new', 'web:1', ({ operator }) => operator.put('Pod web-0', pod('web:2'))),
+    restarted
+  )
+  t.strictSame(
+    keysAfter('new', 'web:2', ({ operator }) => operator.replace('PersistentVolumeClaim web')),
+    ['deleted:persistentvolumeclaim:default/web']
+  )
+})
+
+t.test('a shortened list of changed fields says how many it omits', async t => {
+  const script = startScript('new', 'web:1')
+  script.operator.put('Pod web-0', { spec: { containers: [{ name: 'main', image: 'web:1', tty: true, stdin: true, workingDir: '/' }] } })
+  script.fire()
+  script.restart()
+  script.operator.put('Pod web-0', pod('web:2'))
+  const anomalies = findAnomalies(reference, script.run({ kind: 'upgrade', step: 'create' }))
+  t.match(JSON.stringify(anomalies.find(({ key }) => key === 'restarted:pod:default/web-N')), /changes in [^"]* and 1 more/)
+})
+
+t.test('a shortened list of differences between references says how many it omits', async t => {
+  const scripts = [1, 2, 3].map(() => startScript('new', 'web:2'))
+  for (const [at, { operator }] of scripts.entries()) for (let index = 0; index < 30 * at; index++) operator.put(`Secret s-${index}`)
+  t.match(JSON.stringify(learnReference(scripts.map(script => script.run()))), /"and \d+ more"\]/)
+})

@@ -1,0 +1,209 @@
+// Tests how an update is compared with a fresh start.
+
+import t from 'tap'
+import { canLeaveStep, evaluateUpdate, findAnomalies, learnReference, referenceErrorsOf } from '../../lib/explore/analysis/index.js'
+import { RunScript } from './fake-run-builder.js'
+
+type Work = (script: RunScript) => unknown
+const steps = { update: 'update', undo: 'undo', fresh: 'create' }
+const noop: Work = () => {}
+const put =
+  (key: string, patch = {}): Work =>
+  ({ operator }) =>
+    operator.put(key, patch)
+const both =
+  (...works: Work[]): Work =>
+  script =>
+    works.map(work => work(script))
+const status = (...conditions: object[]): Work => put('Widget web', { status: { conditions } })
+const pod = (ready: string, spec = {}): Work =>
+  put('Pod web-0', { spec, status: { phase: 'Running', conditions: [{ type: 'Ready', status: ready }] } })
+
+function created(size: string, work: Work): RunScript {
+  const script = new RunScript()
+  script.step('start')
+  script.step('create')
+  script.user.put('Widget web', { spec: { size } })
+  script.operator.put('Service web')
+  work(script)
+  return script
+}
+
+const { reference } = learnReference([1, 2, 3].map(() => created('small', noop).run()))
+
+interface Scenario {
+  /** What the operator does when an object is created with spec A or spec B. */
+  readonly a?: Work
+  readonly b?: Work
+  /** What the operator does for the update from A to B, and for the update back to A. */
+  readonly update?: Work
+  readonly undo?: Work
+}
+
+function verdictFor({ a = noop, b = noop, update = noop, undo = noop }: Scenario, overrides = {}) {
+  const script = created('small', a)
+  for (const [name, size, work] of [['update', 'large', update] as const, ['undo', 'small', undo] as const]) {
+    script.step(name)
+    script.user.put('Widget web', { spec: { size } })
+    work(script)
+  }
+  const fresh = [created('large', b).run(), created('large', b).run()]
+  return evaluateUpdate(reference, { ...steps, ...overrides }, { fresh, updated: script.run() })
+}
+
+const summary = (scenario: Scenario, overrides = {}): string[] =>
+  verdictFor(scenario, overrides).symptoms.map(({ id, excuse }) => `${excuse === undefined ? '' : 'note '}${id}`)
+
+const data = (value: string | null): Work => put('ConfigMap web', { data: { key: value } })
+const annotated = (value: unknown): Work => put('ConfigMap web', { metadata: { annotations: { mark: value } } })
+const claims = (size: string): Work => put('StatefulSet web', { spec: { volumeClaimTemplates: [{ size }] } })
+const running = (...images: string[]): Work => pod('True', { containers: images.map(image => ({ name: image[0], image })) })
+const broken = pod('False', { image: 'missing' })
+const rejection = { type: 'Applied', status: 'False', message: 'the size cannot be changed' }
+
+const scenarios: [string, Scenario, string[]][] = [
+  ['a correct operator has no symptoms', { a: data('1'), b: data('2'), update: data('2'), undo: data('1') }, []],
+  ['an ignored update is reported', { a: data('1'), b: data('2') }, ['not-applied:configmap:default/web:data.key']],
+  ['a leftover field is reported', { a: data(null), b: data('2'), update: data('2') }, ['left-behind:configmap:default/web:data.key']],
+  [
+    'a wrongly applied value is reported',
+    { a: data('1'), b: data('2'), update: data('1,2') },
+    ['misapplied:configmap:default/web:data.key']
+  ],
+  ['a leftover object is reported', { b: data('2'), update: data('2') }, ['left-behind:configmap:default/web']],
+  ['an object that is never created is reported', { b: data('2') }, ['not-applied:configmap:default/web']],
+  [
+    'an outdated status is reported',
+    { a: status({ type: 'Big', status: 'False' }), b: status({ type: 'Big', status: 'True' }) },
+    ['not-applied:widget:default/web:status.conditions.Big.status']
+  ],
+  [
+    'a random value is ignored',
+    { a: data('1'), b: script => data(script.randomSuffix())(script), update: data('other'), undo: data('1') },
+    []
+  ],
+  ['a restart timestamp is ignored', { a: annotated(null), b: annotated(null), update: script => annotated(script.time())(script) }, []],
+  ['a revision number is ignored', { a: annotated('1'), b: annotated('1'), update: annotated('2'), undo: annotated('3') }, []],
+  ['a condition that only an update sets is ignored', { update: status({ type: 'Updated', status: 'True' }) }, []],
+  [
+    'an outdated annotation with a value from the spec is reported',
+    { a: annotated('small'), b: annotated('large') },
+    ['not-applied:configmap:default/web:metadata.annotations.mark']
+  ],
+  [
+    'an outdated internal annotation is only a note',
+    { a: annotated('x1'), b: annotated('x2') },
+    ['note not-applied:configmap:default/web:metadata.annotations.mark']
+  ],
+  [
+    'an unchanged immutable field is only a note',
+    { a: claims('1'), b: claims('2') },
+    ['note not-applied:statefulset:default/web:spec.volumeClaimTemplates.size']
+  ],
+  [
+    'a retained claim is only a note',
+    { b: put('PersistentVolumeClaim web'), update: put('PersistentVolumeClaim web') },
+    ['note left-behind:persistentvolumeclaim:default/web']
+  ],
+  ['an object that only the update creates is only a note', { update: data('backup') }, ['note left-behind:configmap:default/web']],
+  [
+    'an update that the status rejects is only a note',
+    { a: data('1'), b: data('2'), update: status(rejection) },
+    ['note not-applied:configmap:default/web:data.key']
+  ],
+  [
+    'a healthy condition does not excuse an ignored update',
+    { a: data('1'), b: data('2'), update: status({ type: 'Degraded', status: 'False' }) },
+    ['not-applied:configmap:default/web:data.key']
+  ],
+  [
+    'a spec that the operator rewrites is only a note',
+    { a: data('1'), b: data('2'), update: put('Widget web', { spec: { size: 'small' } }) },
+    ['note not-applied:widget:default/web:spec.size']
+  ],
+  [
+    'an unapplied image change is reported',
+    { a: running('a:1'), b: running('a:2') },
+    ['not-applied:pod:default/web-N:spec.containers.a.image']
+  ],
+  [
+    'an unapplied new container is only a note',
+    { a: running('a:1'), b: running('a:1', 'b:1') },
+    ['image', 'name'].map(field => `note not-applied:pod:default/web-N:spec.containers.b.${field}`)
+  ],
+  [
+    'recovering from a broken spec has no symptoms',
+    { a: pod('True', { image: 'good' }), b: broken, update: broken, undo: pod('True', { image: 'good' }) },
+    []
+  ],
+  ['not applying a broken spec has no symptoms', { a: pod('True', { image: 'good' }), b: broken }, []],
+  [
+    'failing to recover from a broken spec is reported',
+    { a: pod('True', { image: 'good' }), b: broken, update: broken },
+    ['unrecovered:pod:default/web-N:spec.image']
+  ],
+  [
+    'an error that stays in the status is reported',
+    { b: status({ type: 'Failed', status: 'True' }), update: status({ type: 'Failed', status: 'True' }) },
+    ['unrecovered:widget:default/web:status.conditions.Failed.status']
+  ]
+]
+for (const [title, scenario, expected] of scenarios) t.strictSame(summary(scenario), expected, title)
+
+t.test('for a guessed or pausing spec, only the state after the undo is checked', async t => {
+  const scenario = { a: data('1') }
+  t.strictSame(summary(scenario), ['left-behind:configmap:default/web'])
+  t.strictSame(summary(scenario, { isGuess: true }), [])
+  t.strictSame(summary(scenario, { isPausing: true }), [])
+})
+
+t.test('a crash is detected in both the fresh run and the updated run', async t => {
+  const crash: Work = ({ facts }) => facts.exits.push({ step: 'create', user: 'operator', code: 2, signal: null, output: 'panic: nil map' })
+  t.strictSame(summary({ b: crash }), ['crash:nil.map'])
+  t.strictSame(summary({ undo: ({ facts }) => Object.assign(facts, { log: 'panic: nil map' }) }), ['crash:nil.map'])
+  const stack = 'panic({0x1})\n\tpanic.go:8\nruntime.panicmem(...)\n\tpanic.go:2\nexample.com/web.(*Site).scale(0x0)\n\tsite.go:4'
+  const log = `Observed a panic ${JSON.stringify({ panic: 'nil map', stack: `goroutine 1\n${stack}` })}`
+  t.strictSame(summary({ undo: ({ facts }) => Object.assign(facts, { log }) }), ['crash:nil.map:web.*Site.scale'])
+})
+
+t.test('a value counts as having no effect only if neither run shows an effect', async t => {
+  t.equal(verdictFor({}).hasNoEffect, true)
+  t.equal(verdictFor({ a: data('1'), b: data('2'), update: data('2'), undo: data('1') }).hasNoEffect, false)
+  t.equal(verdictFor({ update: script => script.exec('web-0', 'reload') }).hasNoEffect, false)
+})
+
+t.test('symptom descriptions contain no Secret values', async t => {
+  const secret = (value: string): Work => both(put('Secret web', { data: { key: btoa(value) } }), data(value))
+  const { symptoms } = verdictFor({ a: secret('first-secret'), b: secret('second-secret') })
+  t.equal(symptoms.length, 2)
+  t.notMatch(JSON.stringify(symptoms.map(({ title, line }) => [title, line])), /(first|second)-secret/)
+})
+
+t.test('only a difference that would be a finding waits for the full timeout', async t => {
+  const waits = (scenario: Scenario) => [false, true].map(hasWaited => !canLeaveStep(verdictFor(scenario), 'update', hasWaited))
+  t.strictSame(waits({}), [false, false])
+  t.strictSame(waits({ a: claims('1'), b: claims('2') }), [true, false])
+  t.strictSame(waits({ a: data('1'), b: data('2') }), [true, true])
+})
+
+t.test('a run with a fault is not reported for being correct where the reference is wrong', async t => {
+  const updateScript = (work: Work): RunScript => {
+    const script = created('small', data('1'))
+    script.step('update')
+    script.user.put('Widget web', { spec: { size: 'large' } })
+    work(script)
+    return script
+  }
+  const flawedReference = learnReference([1, 2, 3].map(() => updateScript(noop).run())).reference
+  const verdict = evaluateUpdate(
+    flawedReference,
+    { update: 'update', fresh: 'create' },
+    { fresh: [created('large', data('2')).run()], updated: flawedReference.runs[0] }
+  )
+  const correctedReference = { ...flawedReference, knownErrors: new Map([['update', referenceErrorsOf(verdict)]]) }
+  const countAnomalies = (baseline, value: string): number => findAnomalies(baseline, updateScript(data(value)).run()).length
+  t.strictSame(
+    [countAnomalies(flawedReference, '2'), countAnomalies(correctedReference, '2'), countAnomalies(correctedReference, '3')],
+    [1, 0, 1]
+  )
+})

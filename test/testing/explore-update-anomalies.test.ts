@@ -1,0 +1,57 @@
+// Tests how the anomalies of update plans are confirmed and grouped, with scripted runs instead of clusters.
+
+import t from 'tap'
+import { learnReference } from '../../lib/explore/analysis/index.js'
+import { UpdateTrials } from '../../lib/explore/runner/updates/update-trials.js'
+import { RunScript } from '../explore/fake-run-builder.js'
+
+function runOf(created: string, updated?: object) {
+  const script = new RunScript()
+  script.step('start')
+  script.step('create')
+  script.user.put('Widget web')
+  script.operator.put('ConfigMap web', { data: { key: created } })
+  if (updated !== undefined) script.step('update')
+  if (updated !== undefined && Object.keys(updated).length > 0) script.operator.put('ConfigMap web', updated)
+  return script.run()
+}
+
+const { reference } = learnReference([1, 2, 3].map(() => runOf('old')))
+const ignores = {}
+const touches = { data: { key: 'old' } }
+const applies = { data: { key: 'new' } }
+
+/** Each plan lists what the operator does in its first update and in the repeat. */
+async function findingsOf(...plans: object[][]): Promise<string[]> {
+  const run = async (spec: () => any) => {
+    const [{ name }] = spec().route.steps
+    return name === 'fresh' ? runOf('new') : runOf('old', plans[Number(name)].shift())
+  }
+  const trials = new UpdateTrials(
+    { trials: { reference, setReferenceErrors() {} }, shortTimeoutMs: 1, confirmTimeoutFor: () => 2, run },
+    []
+  )
+  await Promise.all(
+    plans.map(async (_, at) => {
+      const routes = { fresh: [{ name: 'fresh' }], updated: [{ name: String(at) }], steps: { update: 'update', fresh: 'create' } }
+      const plan: any = { id: `field:${at}`, text: '', step: 'create', field: `.f${at}`, routes: () => routes }
+      await trials.confirmAnomalies(plan, await trials.runPlan(plan))
+    })
+  )
+  t.strictSame(plans.flat(), [], 'every scripted run is used')
+  return trials.findings.map(({ verdict, change, otherPlans }) => [verdict, change?.id, ...otherPlans].join(' '))
+}
+
+t.strictSame(await findingsOf([applies]), [], 'a correct update is not repeated')
+t.strictSame(
+  await findingsOf([ignores, ignores], [ignores]),
+  ['finding field:0 field:1'],
+  'plans with the same cause are confirmed only once'
+)
+t.strictSame(await findingsOf([ignores, ignores], [touches]), ['finding field:0 field:1'], 'symptoms with the same id form one finding')
+t.strictSame(await findingsOf([ignores, applies]), ['note field:0'], 'an anomaly that does not recur becomes a note')
+t.strictSame(
+  await findingsOf([ignores, applies], [ignores, ignores]),
+  ['note field:0', 'finding field:1'],
+  "an anomaly that does not recur does not hide another plan's finding"
+)
