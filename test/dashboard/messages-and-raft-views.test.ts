@@ -21,11 +21,11 @@ function recordTrace() {
   const history = new ClusterHistory()
   history.add(records)
   const head = { what: 'trace', version: traceVersion, source: 'simulator', title: 'a deployment', beganMs: 0 }
-  return { chronicle: history, trace: [head, ...records].map(formatTraceLine).join('') }
+  return { history, trace: [head, ...records].map(formatTraceLine).join('') }
 }
 
 t.test('the Messages and Raft views work in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
-  const { chronicle: history, trace } = recordTrace()
+  const { history, trace } = recordTrace()
   const { page, pageErrors } = await openTrace(t, trace, timeout)
   await page.getByRole('tab', { name: 'Messages' }).click()
   const seekTo = us => page.getByRole('slider', { name: 'Displayed time' }).fill(String(us))

@@ -26,8 +26,8 @@ const action = atUs => ({ what: 'deed', atUs, deed: 'kill', text: `deed at ${atU
 
 function open(source) {
   const calls = []
-  const pace = { setSpeed: speed => calls.push(speed), goOnFrom: us => calls.push(`from ${us}`) }
-  const fullSource = { kind: 'file', title: '', ...source, ...(source.kind === 'playground' ? { pace } : {}) }
+  const timeControl = { setSpeed: speed => calls.push(speed), continueFrom: us => calls.push(`from ${us}`) }
+  const fullSource = { kind: 'file', title: '', ...source, ...(source.kind === 'playground' ? { timeControl } : {}) }
   const listeners = []
   const play = new DashboardState({
     ...fullSource,

@@ -85,7 +85,7 @@ function objectsIn(history, untilUs) {
 
 const formatScores = ({ candidates, rows }) =>
   rows
-    .filter(({ decides }) => decides)
+    .filter(({ isDecisive }) => isDecisive)
     .map(({ name, cells }) => `${name} gives ${cells.map(({ points }, at) => `${candidates[at].name} ${points ?? 'none'}`).join(', ')}`)
 
 /** For a `kabuki sim` link, returns only the final result. */

@@ -105,7 +105,7 @@ t.test('a finding can be accepted by any of its ids, and only a complete explora
   const complete = report({ findings: [finding()] }, { accepted })
   t.strictSame([complete.result, complete.findings, complete.accepted.length, complete.notFound], ['passed', [], 1, ['gone']])
   t.strictSame(report({ ended: 'time' }, { accepted }).notFound, [])
-  t.strictSame(report({}, { accepted, asked: 'some' }).notFound, [])
+  t.strictSame(report({}, { accepted, selection: 'some' }).notFound, [])
   const unconfirmed = {
     ended: 'time',
     plans: plansWith('passed', 'undecided'),

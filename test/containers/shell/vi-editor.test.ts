@@ -37,10 +37,10 @@ t.test('the write and quit commands ask to save and exit', async t => {
   const cases: [keys: string, wish: object][] = [
     [':w\r', { write: { path: undefined, text: 'a\n' } }],
     [':w other\r', { write: { path: 'other', text: 'a\n' } }],
-    [':wq\r', { write: { path: undefined, text: 'a\n' }, isOver: true }],
-    ['ZZ', { write: { path: undefined, text: 'a\n' }, isOver: true }],
-    [':q\r', { isOver: true }],
-    ['x:q!\r', { isOver: true }]
+    [':wq\r', { write: { path: undefined, text: 'a\n' }, shouldQuit: true }],
+    ['ZZ', { write: { path: undefined, text: 'a\n' }, shouldQuit: true }],
+    [':q\r', { shouldQuit: true }],
+    ['x:q!\r', { shouldQuit: true }]
   ]
   for (const [keys, expected] of cases) {
     const editor = new ViEditor('file', 'a\n', false)

@@ -24,7 +24,7 @@ function play(script, untilUs, seed = 7) {
     onRejected: (_what, reason) => rejections.push(reason)
   })
   playground.run(untilUs)
-  return { playground, chronicle: history, refusals: rejections }
+  return { playground, history, refusals: rejections }
 }
 
 const raftMessages = (history, pattern, fromUs = 0) =>
@@ -53,12 +53,12 @@ function takeTour(seed) {
   let run = play([], 0, seed)
   let us = 0
   for (let progress = {}; stops.at(-1)?.button.isLast !== true; ) {
-    let stop = tourAt(run.chronicle, us, progress)
-    for (; stop.button === undefined; stop = tourAt(run.chronicle, us, progress)) {
+    let stop = tourAt(run.history, us, progress)
+    for (; stop.button === undefined; stop = tourAt(run.history, us, progress)) {
       run.playground.run(us + 50 * ms)
-      us = Math.min(us + 10 * ms, tourAt(run.chronicle, us, progress).pauseUs ?? Number.POSITIVE_INFINITY)
+      us = Math.min(us + 10 * ms, tourAt(run.history, us, progress).pauseUs ?? Number.POSITIVE_INFINITY)
     }
-    stops.push({ ...stop, us, chronicle: run.chronicle })
+    stops.push({ ...stop, us, history: run.history })
     progress = stop.button.progress
     us = stop.button.rewindToUs ?? us
     const script = [...run.playground.performedActions, ...stop.button.actions.map(action => ({ atUs: us, deed: action }))]
@@ -69,7 +69,7 @@ function takeTour(seed) {
 
 for (const seed of seeds)
   t.test(`the tour with seed ${seed} causes a real split vote, which random timeouts resolve`, async t => {
-    const { stops, chronicle: history, refusals: rejections } = takeTour(seed)
+    const { stops, history, refusals: rejections } = takeTour(seed)
     t.strictSame(rejections, [])
     t.match(
       stops.map(({ text }) => text),
@@ -105,7 +105,7 @@ const powerLoss = { atUs: 450 * ms, deed: { action: 'kill', targets: ['control-0
 const baseline = play([powerLoss], 1200 * ms)
 
 t.test('a heartbeat resets the election timer, and a member campaigns when its timer expires', async t => {
-  const { chronicle: history } = baseline
+  const { history } = baseline
   const timerOf = (address, us) => ringAt(history, us).members.find(member => member.address === address).timer
   const heartbeat = raftMessages(history, /^heartbeat /, 400 * ms).find(({ to }) => to === c1)
   const remainingFraction = us => (timerOf(c1, us).untilUs - us) / (timerOf(c1, us).untilUs - timerOf(c1, us).sinceUs)
@@ -118,7 +118,7 @@ t.test('a heartbeat resets the election timer, and a member campaigns when its t
 })
 
 t.test('an election can be stepped through in both directions, with an explanation for each step', async t => {
-  const { chronicle: history } = baseline
+  const { history } = baseline
   const span = [history, 400 * ms, 1100 * ms]
   const steps = stepsIn(...span, 'message')
   t.strictSame(stepsIn(...span, 'message', -1).reverse(), steps)
@@ -139,15 +139,15 @@ t.test('an election can be stepped through in both directions, with an explanati
 })
 
 t.test('dropping a vote leaves the term without a leader, and the link replays the same run', async t => {
-  const [vote] = raftMessages(baseline.chronicle, /^voteResponse term 2 granted true/)
-  const { atUs } = stepAt(baseline.chronicle, vote.atUs - 1)
-  const { dropAction } = ringAt(baseline.chronicle, atUs).messages.find(({ id }) => id === vote.id)
-  const { playground, chronicle: history } = play([powerLoss], atUs)
+  const [vote] = raftMessages(baseline.history, /^voteResponse term 2 granted true/)
+  const { atUs } = stepAt(baseline.history, vote.atUs - 1)
+  const { dropAction } = ringAt(baseline.history, atUs).messages.find(({ id }) => id === vote.id)
+  const { playground, history } = play([powerLoss], atUs)
   t.hasStrict(playground.perform(dropAction).value, { ok: true })
   t.match(playground.perform(dropAction).value, { ok: false, text: /not in flight/ })
   playground.run(1500 * ms)
   t.hasStrict(history.message(vote.id), { isLost: true, text: vote.text })
-  t.strictSame(termsWithLeader(baseline.chronicle), [1, 2])
+  t.strictSame(termsWithLeader(baseline.history), [1, 2])
   t.strictSame(termsWithLeader(history), [1, 3])
   t.match(
     ringAt(history, atUs).messages.find(({ id }) => id === vote.id),
@@ -159,7 +159,7 @@ t.test('dropping a vote leaves the term without a leader, and the link replays t
 })
 
 t.test('a forced timeout does not disrupt a healthy leader, and is rejected for a member without a timer', async t => {
-  const { playground, chronicle: history } = play([], 300 * ms)
+  const { playground, history } = play([], 300 * ms)
   const rows = [
     [{ action: 'timeout', targets: [c1, c0] }, /control-0\/store is the leader/],
     [{ action: 'timeout', targets: ['worker-1/kubelet'] }, /not a store member. The members are control-0/],
@@ -189,7 +189,7 @@ t.test('a member that missed an entry is denied a vote because its log is shorte
     { ...powerLoss, atUs: 600 * ms },
     { atUs: 700 * ms, deed: { action: 'timeout', targets: [c1, c2] } }
   ]
-  const { chronicle: history } = play(script, 720 * ms)
+  const { history } = play(script, 720 * ms)
   const [denial] = raftMessages(history, /^preVoteResponse .*granted false/, 700 * ms)
   t.hasStrict(
     ringAt(history, denial.sentUs).messages.find(({ id }) => id === denial.id),

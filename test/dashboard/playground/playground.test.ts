@@ -26,7 +26,7 @@ function newPlayground(script = [], seed = 7) {
     record,
     onRejected: (_done, reason) => rejections.push(reason)
   })
-  return { playground, chronicle: history, records, refusals: rejections }
+  return { playground, history, records, refusals: rejections }
 }
 
 const awaitResult = (playground, pending, limitUs = 10 * second) => {
@@ -41,7 +41,7 @@ const readyPods = history =>
 const leadersOf = records => records.filter(({ what, event }) => what === 'note' && event === 'became leader').map(({ address }) => address)
 
 t.test('a user can apply objects, kill the leader to cause an election, and delete objects', async t => {
-  const { playground, chronicle: history, records } = newPlayground()
+  const { playground, history, records } = newPlayground()
   playground.run(upUs)
   t.strictSame(awaitResult(playground, playground.perform({ action: 'apply', text: webManifest })), {
     ok: true,
@@ -57,7 +57,7 @@ t.test('a user can apply objects, kill the leader to cause an election, and dele
   t.equal(leadersOf(records).length, 2, 'a new leader is elected')
   t.not(leadersOf(records)[1], first)
   t.hasStrict(
-    records.filter(({ what }) => what === 'deed').map(({ text, isDestructive }) => [text, isDestructive]),
+    records.filter(({ what }) => what === 'deed').map(({ text, isHarm }) => [text, isHarm]),
     [
       ['You apply objects', false],
       [`You cut the power of ${first}`, true]
@@ -75,7 +75,7 @@ t.test('a user can apply objects, kill the leader to cause an election, and dele
 })
 
 t.test('a machine restarts after a power loss, but waits to be resumed if stayDown is set', async t => {
-  const { playground, chronicle: history } = newPlayground()
+  const { playground, history } = newPlayground()
   const stateOf = address => history.actorAt(address, history.untilUs)?.state
   playground.run(upUs)
   playground.perform({ action: 'kill', targets: ['worker-1'], power: true })
@@ -116,7 +116,7 @@ t.test('a leader that loses power goes silent, and is replaced only after an ele
 })
 
 t.test('a controller killed with stayDown stays down when the controller manager restarts', async t => {
-  const { playground, chronicle: history } = newPlayground()
+  const { playground, history } = newPlayground()
   const target = 'control-0/deployment-controller'
   const performAndRun = action => {
     const { value } = playground.perform(action)
@@ -139,7 +139,7 @@ t.test('a controller killed with stayDown stays down when the controller manager
 })
 
 t.test('machines can be partitioned, slowed down and healed', async t => {
-  const { playground, chronicle: history } = newPlayground()
+  const { playground, history } = newPlayground()
   playground.run(upUs)
   playground.perform({ action: 'cut', targets: ['worker-1', 'control-0'] })
   t.strictSame([...history.networkAt(upUs).cuts].sort(), ['control-0>worker-1', 'worker-1>control-0'])
@@ -153,7 +153,7 @@ t.test('machines can be partitioned, slowed down and healed', async t => {
 })
 
 t.test('a fault on a role waits for the election, is recorded before its effects, and expires in virtual time', async t => {
-  const { playground, chronicle: history, records } = newPlayground()
+  const { playground, history, records } = newPlayground()
   t.hasStrict(awaitResult(playground, playground.perform({ action: 'kill', targets: ['store:leader'], forMs: 1_000 })), { ok: true })
   playground.run(playground.nowUs + 0.9 * second)
   const [leader] = leadersOf(records)
@@ -250,11 +250,11 @@ t.test('a script reports an invalid action and continues', async t => {
 
 /** Creates a player whose listener adds each batch to a history and acknowledges it immediately. */
 function newSession(run) {
-  const session = { chronicle: new ClusterHistory(), answers: new Map(), speeds: [], told: [], deeds: [], longest: 0 }
+  const session = { history: new ClusterHistory(), answers: new Map(), speeds: [], told: [], deeds: [], longest: 0 }
   const listener = {
     onBatch(records, nowUs) {
-      session.chronicle.add(records)
-      session.chronicle.advanceTo(nowUs)
+      session.history.add(records)
+      session.history.advanceTo(nowUs)
       session.longest = Math.max(session.longest, records.length)
       session.conductor.acknowledgeBatch()
     },
@@ -285,7 +285,7 @@ t.test('a rewound run continues as if the discarded part had never happened', as
   t.ok(session.until(() => session.conductor.nowUs >= 5 * second))
   const us = 3 * second
   session.conductor.rewindTo(us)
-  session.chronicle.truncate(us)
+  session.history.truncate(us)
   session.conductor.perform(1, { action: 'cut', targets: ['worker-1'] })
   session.conductor.setSpeed(10)
   t.ok(session.until(() => session.answers.has(1) && session.conductor.nowUs >= 6 * second))
@@ -294,7 +294,7 @@ t.test('a rewound run continues as if the discarded part had never happened', as
   const fresh = newPlayground([...script.slice(0, 2), { atUs: us, deed: { action: 'cut', targets: ['worker-1'] } }])
   fresh.playground.run(6 * second)
   t.strictSame(session.deeds, fresh.playground.performedActions)
-  t.strictSame(contentOf(session.chronicle, 6 * second), contentOf(fresh.chronicle, 6 * second))
+  t.strictSame(contentOf(session.history, 6 * second), contentOf(fresh.history, 6 * second))
 })
 
 t.test('action results in the playground do not suggest CLI commands', async t => {
@@ -311,14 +311,14 @@ t.test('the first election and elections caused by the user play in slow motion'
   t.ok(session.until(() => session.speeds.length > 0))
   t.ok(session.speeds[0] < 0.01, 'playback starts slowly')
   t.strictSame(
-    session.chronicle.eventsBetween(0, Number.POSITIVE_INFINITY).filter(({ event }) => event === 'became leader'),
+    session.history.eventsBetween(0, Number.POSITIVE_INFINITY).filter(({ event }) => event === 'became leader'),
     [],
     'there is no leader yet'
   )
   t.ok(session.until(() => session.speeds.length === 3))
   t.strictSame([...session.speeds].sort(), session.speeds, 'the speed increases at each change')
   const [defaultSpeed] = session.speeds.slice(-1)
-  const { address } = session.chronicle.eventsBetween(0, Number.POSITIVE_INFINITY).find(({ event }) => event === 'became leader')
+  const { address } = session.history.eventsBetween(0, Number.POSITIVE_INFINITY).find(({ event }) => event === 'became leader')
   session.conductor.perform(1, { action: 'kill', targets: [address] })
   t.ok(session.until(() => session.speeds.length === 5))
   t.ok(session.speeds[3] < defaultSpeed)
@@ -348,7 +348,7 @@ t.test('the player reaches the time in a link even if nothing happens just befor
   for (const atMs of [1_000, 1_020, 1_045, 1_061, 1_080]) {
     const session = newSession({ seed: 7, deeds: [], at: { atUs: atMs * 1000 } })
     for (let turns = 0; turns < 100; turns++) session.conductor.advance(16, () => true) // One step at a time.
-    t.equal(session.chronicle.untilUs, atMs * 1000)
+    t.equal(session.history.untilUs, atMs * 1000)
   }
 })
 

@@ -21,14 +21,14 @@ function runScenario(seed) {
   const { leader } = leadersIn(history).at(-1)
   playground.perform({ action: 'kill', targets: [leader.split('/')[0]], power: true, stayDown: true })
   playground.run(6 * second)
-  return { chronicle: history, leader }
+  return { history, leader }
 }
 /** Returns the first run without a split vote, because the tests below assume an election that is decided in one term. */
 function findRunWithoutSplitVote(seed = 7) {
   const run = runScenario(seed)
-  return leadersIn(run.chronicle).at(-1).term === 2 || seed === 16 ? run : findRunWithoutSplitVote(seed + 1)
+  return leadersIn(run.history).at(-1).term === 2 || seed === 16 ? run : findRunWithoutSplitVote(seed + 1)
 }
-const { chronicle: history, leader } = findRunWithoutSplitVote()
+const { history, leader } = findRunWithoutSplitVote()
 const textsOf = chain => summarizeChain(history, chain).steps.map(({ actor, text }) => `${actor} ${text}`)
 
 t.test('the causal chain of creating a Deployment leads to the start of its containers', async t => {

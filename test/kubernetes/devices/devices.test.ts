@@ -216,26 +216,26 @@ t.test('the claim controller creates, reserves, releases and deletes the claims 
   const running = pod('p', { spec: { nodeName: 'n' }, status: { phase: 'Running' } })
   const finished = pod('p', { status: { phase: 'Succeeded' } })
   const rows: [string, ResourceClaim, Pod | undefined, object][] = [
-    ['the claim of a running pod is kept', reserved, running, { unprotect: false, remove: false }],
-    ['the claim of a finished pod is released and deleted', reserved, finished, { status: {}, unprotect: true, remove: true }],
-    ['the claim of a deleted pod is released', reserved, undefined, { status: {}, unprotect: true, remove: false }],
+    ['the claim of a running pod is kept', reserved, running, { removeFinalizer: false, remove: false }],
+    ['the claim of a finished pod is released and deleted', reserved, finished, { status: {}, removeFinalizer: true, remove: true }],
+    ['the claim of a deleted pod is released', reserved, undefined, { status: {}, removeFinalizer: true, remove: false }],
     [
       'a claim is deleted when its pod is replaced by one with the same name',
       reserved,
       pod('p', { metadata: { name: 'p', uid: 'q' } }),
-      { status: {}, unprotect: true, remove: true }
+      { status: {}, removeFinalizer: true, remove: true }
     ],
     [
       'a claim without the finalizer keeps its allocation',
       { ...reserved, metadata: generated.metadata },
       undefined,
-      { status: { allocation: {} }, unprotect: false, remove: false }
+      { status: { allocation: {} }, removeFinalizer: false, remove: false }
     ],
     [
       'an unreserved claim that is being deleted is deallocated',
       { ...reserved, metadata: { ...reserved.metadata, deletionTimestamp: 'now' }, status: { allocation: {} } },
       undefined,
-      { status: {}, unprotect: true, remove: false }
+      { status: {}, removeFinalizer: true, remove: false }
     ]
   ]
   for (const [title, one, ownerPod, expected] of rows)

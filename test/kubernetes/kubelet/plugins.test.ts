@@ -368,10 +368,10 @@ t.test('the device pool offers only healthy devices that are free or reusable', 
   pool.given = [{ pod: 'other', container: 'app', resource, devices: ['a'], gifts: emptyResponse }]
   const unavailablePrefix = `requested number of devices unavailable for ${resource}. Requested: `
   const rows: [count: number, reusable: string[], expected: unknown][] = [
-    [1, [], { free: ['c', 'd'], first: [] }],
-    [2, ['c'], { free: ['c', 'd'], first: ['c'] }],
+    [1, [], { free: ['c', 'd'], required: [] }],
+    [2, ['c'], { free: ['c', 'd'], required: ['c'] }],
     [3, [], `${unavailablePrefix}3, Available: 2`],
-    [1, ['b'], { free: ['c', 'd'], first: [] }] // The reusable device has become unhealthy.
+    [1, ['b'], { free: ['c', 'd'], required: [] }] // The reusable device has become unhealthy.
   ]
   for (const [count, reusable, expected] of rows) t.strictSame(pool.candidates(resource, count, reusable), expected, `${count} ${reusable}`)
   t.strictSame([...pool.counts], [[resource, { capacity: 4, allocatable: 3 }]])

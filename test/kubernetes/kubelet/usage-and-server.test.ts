@@ -66,7 +66,7 @@ t.test("container logs are listed as files under the node's /var/log", async t =
   // As in `PodWorker`, `view` is a method that depends on `this`.
   const worker = {
     pod: podWith({}),
-    app: { run: { id: 'kabuki://b2', attempt: 1 }, last: { id: 'kabuki://a1', attempt: 0 } } as never,
+    app: { run: { id: 'kabuki://b2', attempt: 1 }, previousRun: { id: 'kabuki://a1', attempt: 0 } } as never,
     view(name: string) {
       return name === 'app' ? this.app : undefined
     }

@@ -356,7 +356,7 @@ t.test('preemption respects PodDisruptionBudgets where possible', async t => {
     ],
     ['an empty selector selects none', { x: ['a 1 4'], y: ['b 2 4'] }, [budget('a', '', 0)], '4', 'x: x0'],
     ['a budget is violated if there is no alternative', { x: ['a 1 4'] }, [budget('a', 'a', 0)], '4', 'x: x0'],
-    ['unprotected pods on the node are preempted first', { x: ['a 1 2', 'b 3 2'] }, [budget('a', 'a', 0)], '2', 'x: x1'],
+    ['removeFinalizered pods on the node are preempted first', { x: ['a 1 2', 'b 3 2'] }, [budget('a', 'a', 0)], '2', 'x: x1'],
     ['the node with the fewest violations is chosen', { x: ['a 1 2', 'a 1 2'], y: ['a 5 4'] }, [budget('a', 'a', 0)], '4', 'y: y0'],
     ['the most important victim is listed first', { x: ['a 1 2', 'b 3 2'] }, [budget('a', 'a', 0)], '4', 'x: x1 x0']
   ]
