@@ -4,7 +4,7 @@ import t from 'tap'
 import { RequestHistory } from '../../lib/cluster/control/request-history.js'
 import type { RecordedRequest } from '../../lib/kubernetes/apiserver/index.js'
 
-const newHistory = () => new RequestHistory({ plan: { machines: [] } } as never)
+const newHistory = () => new RequestHistory({ topology: { machines: [] } } as never)
 const many = (count: number, more: Partial<RecordedRequest>): RecordedRequest[] =>
   Array(count).fill({ user: 'ann', groups: [], code: 200, changes: [], subresource: '', ...more })
 

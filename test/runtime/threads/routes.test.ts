@@ -16,7 +16,7 @@ function setUp(running: readonly string[] = []) {
     lookups.push(address)
     return running.includes(address) ? 2 : null
   }
-  const events = { received() {}, pending() {}, routed() {} } as unknown as NetworkEvents
+  const events = { received() {}, pending() {}, handleNotRemote() {} } as unknown as NetworkEvents
   const network = new ThreadNetwork({ ordinal: 1, directory: { route } as ThreadDirectory, seed: 1 }, events)
   return {
     sent,

@@ -57,7 +57,7 @@ const definition = (storageVersion: string) => ({
   }
 })
 const doors = (version: string) => `/apis/example.com/${version}/namespaces/default/doors`
-const entryPoint = (version: string, name: string, extraFields: object) => ({
+const door = (version: string, name: string, extraFields: object) => ({
   apiVersion: `example.com/${version}`,
   kind: 'Door',
   metadata: { name },
@@ -71,8 +71,8 @@ t.test('every object can be read in every version, whichever version it was writ
   await cluster.until('doors are served', async () => (await cluster.get(doors('v2'))).status === 200)
 
   const watch = cluster.watch(`${doors('v2')}?watch=1`)
-  t.hasStrict(await cluster.post(doors('v1'), entryPoint('v1', 'a', { address: 'x:1' })), { status: 201, body: { address: 'x:1' } })
-  t.hasStrict(await cluster.post(doors('v2'), entryPoint('v2', 'b', { host: 'y', port: '2' })), {
+  t.hasStrict(await cluster.post(doors('v1'), door('v1', 'a', { address: 'x:1' })), { status: 201, body: { address: 'x:1' } })
+  t.hasStrict(await cluster.post(doors('v2'), door('v2', 'b', { host: 'y', port: '2' })), {
     status: 201,
     body: { host: 'y', port: '2' }
   })
@@ -95,7 +95,7 @@ t.test('every object can be read in every version, whichever version it was writ
   )
 
   t.hasStrict(await cluster.patch(`${definitions}/doors.example.com`, 'merge-patch+json', definition('v2')), { status: 200 })
-  await cluster.post(doors('v2'), entryPoint('v2', 'c', { host: 'z', port: '4' }))
+  await cluster.post(doors('v2'), door('v2', 'c', { host: 'z', port: '4' }))
   for (const name of ['v1', 'v2']) {
     const { status, body } = await cluster.get(doors(name))
     t.equal(status, 200)
@@ -112,7 +112,7 @@ t.test('a request fails with 500 if the conversion webhook fails', async t => {
   t.teardown(() => cluster.close())
   await cluster.post(definitions, definition('v1'))
   await cluster.until('doors are served', async () => (await cluster.get(doors('v2'))).status === 200)
-  t.hasStrict(await cluster.post(doors('v1'), entryPoint('v1', 'a', { address: 'x:1' })), { status: 201 })
+  t.hasStrict(await cluster.post(doors('v1'), door('v1', 'a', { address: 'x:1' })), { status: 201 })
   const internalError = (pattern: RegExp) => ({ status: 500, body: { message: pattern } })
   fault = 'gone'
   t.match(await cluster.get(`${doors('v2')}/a`), internalError(/conversion webhook for example.com\/v1, Kind=Door failed: Post .*refused/))
@@ -131,7 +131,7 @@ t.test('server-side apply tracks field ownership across versions', async t => {
   t.teardown(() => cluster.close())
   await cluster.post(definitions, definition('v1'))
   const apply = (manager: string, version: string, fields: object, query = '') =>
-    cluster.patch(`${doors(version)}/front?fieldManager=${manager}${query}`, 'apply-patch+yaml', entryPoint(version, 'front', fields))
+    cluster.patch(`${doors(version)}/front?fieldManager=${manager}${query}`, 'apply-patch+yaml', door(version, 'front', fields))
   const managers = ({ metadata }: any): string[] => metadata.managedFields.map((entry: any) => entry.manager).sort()
   await apply('one', 'v1', { address: 'a:1' })
   t.equal((await apply('two', 'v2', { port: '2' })).body.message, 'Apply failed with 1 conflict: conflict with "one": .address')
