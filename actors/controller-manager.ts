@@ -31,7 +31,8 @@ export interface ControllerManagerArgs extends ControllerManagerConfig {
 
 export const controllerManager: Actor<ControllerManagerProtocol, ControllerManagerArgs, LeaderElectedControllers> = {
   name: 'controller-manager',
-  // This actor declares the port of its controllers, because they run in its thread, which loads ports when it starts this actor.
+  // This actor declares the crypto port for its controllers. By default they run in this actor's thread, which loads
+  // the declared ports when it starts this actor.
   ports: [cryptoPort],
   init(ctx, args) {
     const { apiservers, options } = args

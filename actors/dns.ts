@@ -1,9 +1,10 @@
-// The cluster's DNS server, which is the default endpoint of the Service `kube-dns`. The fabric has it started at the
-// first lookup. It receives queries from the dns port, and watches Services and EndpointSlices through the API servers.
-// The logic that resolves names is in lib/kubernetes/proxy/cluster-dns.ts.
+// The dns actor is the cluster's DNS server, and the default endpoint of the Service `kube-dns`. Unless the cluster can
+// have real pods, the actor starts on demand, with the first stand-in container or at the first lookup. It receives
+// queries from the dns port, and watches Services and EndpointSlices through the API servers. The logic that resolves
+// names is in lib/kubernetes/proxy/cluster-dns.ts.
 //
-// The server listens only after its informers have synced, so it never denies a name just because it has not loaded it
-// yet. While the API is unavailable, it responds from its cache.
+// The server listens only after its informers have synced, so it never denies a name whose record is still loading.
+// While the API is unavailable, the server responds from its cache.
 
 import { type DnsOwner, dnsPort } from '../lib/io/dns/index.js'
 import type { SocketAddress } from '../lib/io/sockets/index.js'
@@ -64,7 +65,7 @@ export const dns: Actor<ClusterDnsProtocol, DnsArgs, DnsState> = {
   }
 }
 
-/** Starts the DNS listener. It retries after a failure, because the previous incarnation may still hold the port. */
+/** Starts the DNS listener. It retries after a failure, because the previous incarnation's socket may not be closed yet. */
 function* listen(ctx: Context<ClusterDnsProtocol>, state: DnsState): Flow<void> {
   for (;;) {
     const reply = yield* ask(ctx.port(dnsPort), listenTimeoutMs, 'serve', state.args.listen)

@@ -49,7 +49,7 @@ export interface FabricArgs {
   }
   /** The address range of this host's nodes and pods, if other hosts must be able to reach them. */
   readonly exposed?: string
-  /** The built-in DNS server, which the first lookup starts. */
+  /** The built-in DNS server. The first lookup starts it, unless it is already running. */
   readonly dns?: { readonly address: string; readonly actor: Ref<ClusterDnsProtocol>; readonly supervisor: Ref<SupervisorProtocol> }
   /** The dashboard, which the first connection from a browser starts. */
   readonly page?: {

@@ -73,7 +73,7 @@ export const runc: Actor<Protocol, Record<never, never>, RuncState> = {
     setPaused: (_ctx, { containers }, request) => containers.setPaused(request),
     remove: (_ctx, { containers }, { id }) => containers.remove(id),
 
-    // Messages from the containers and the ports.
+    // Messages from the containers, the sockets port and the runc port.
     changed: (_ctx, { containers }, report) => containers.handleReport(report),
     refused: (_ctx, { containers }, { id, error }) => containers.remove(id, propagateFailure(error)),
     connection: (_ctx, { hostPorts }, connection) => hostPorts.endpointsFor(connection),

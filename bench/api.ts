@@ -43,8 +43,8 @@ export const api: Scenario = {
   name: 'api',
   description: `config maps over HTTP/2 and TLS, ${inFlight} in flight on 4 connections; peer: a bare node:http2 server with the same bytes`,
   targets: [
-    // For comparison, upstream's API server with one etcd member reaches 0.12, 0.21, 0.10, 0.10, 0.09 and 0.23 of the
-    // baseline server's rates.
+    // For comparison, upstream's API server with one etcd member reaches between 0.09 and 0.23 of the baseline server's
+    // rate, depending on the operation.
     { measurement: 'first creates', at: 'least', value: 0.2, of: 'ratio' },
     { measurement: 'create', at: 'least', value: 0.3, of: 'ratio' },
     { measurement: 'get', at: 'least', value: 0.6, of: 'ratio' },

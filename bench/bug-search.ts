@@ -73,7 +73,7 @@ async function withSubject<Result>(
   }
 }
 
-/** Stops after two trials have missed the bug, because the target can no longer be met. With `--long`, all trials run. */
+/** Stops early once two trials have failed to find the bug within `limitS`. With `--long`, all trials run. */
 async function measure(subject: SystemUnderTest, name: string, long: boolean): Promise<Measurement> {
   const timesS: number[] = []
   const misses = (): number => timesS.filter(seconds => seconds > limitS).length

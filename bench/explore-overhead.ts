@@ -1,5 +1,5 @@
-// The `explore` benchmark measures what one plan costs kabuki itself, in the clusters and in the process that runs and
-// checks the plans. The operator's resource use is excluded.
+// The `explore` benchmark measures the CPU time and memory that kabuki itself uses to run the fault plans of
+// `kabuki explore`. It covers the clusters and the process that runs and checks the plans, but not the operator.
 //
 // The example has only a few dozen plans, so they run repeatedly on the same clusters.
 

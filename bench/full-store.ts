@@ -21,7 +21,7 @@ const retryMs = 1_000
 const attemptsMax = 60
 const secrets = '/api/v1/namespaces/default/secrets'
 
-/** `names` lists the Secrets that the cluster has acknowledged. */
+/** One phase of the benchmark. `names` lists the Secrets that have been created. */
 type Step = (load: HttpLoad, names: string[]) => Promise<void>
 
 export const fullStore: Scenario = {

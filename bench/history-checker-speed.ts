@@ -41,7 +41,10 @@ const createCheckInput = (seed: number, watches: number): StoreCheckInput => ({
   isSettled: true
 })
 
-/** Makes the last read of a history return a stale revision, and measures the time to shrink that history. */
+/**
+ * Makes the last successful `revision` request of a history return a stale revision, and measures the CPU time to
+ * shrink that history.
+ */
 function measureShrinkSeconds(): number {
   const input = createCheckInput(1, 1)
   const last = input.history.operations.findLast(({ kind, outcome }) => kind === 'revision' && outcome?.ok === true)

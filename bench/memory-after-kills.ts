@@ -80,7 +80,10 @@ async function measure(cluster: ClusterProcess, client: Client): Promise<Measure
   ]
 }
 
-/** Kills every component and node in turn, and skips those that have not recovered from their last kill. */
+/**
+ * Kills the components and nodes in turn. It skips those that match `spared`, standbys, and those that have not
+ * recovered from their last kill.
+ */
 class Killer {
   readonly counts = new Map<string, number>()
   readonly #cluster: ClusterProcess

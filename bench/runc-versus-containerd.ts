@@ -80,8 +80,8 @@ export const containers: Scenario = {
 }
 
 /**
- * kabuki runs on a copy of the Node.js binary. It would share the original's pages with this process and with
- * upstream's client, which would lower its proportional set size.
+ * Puts a copy of the Node.js binary on the PATH for kabuki. With the original binary, kabuki would share pages with
+ * this process and with upstream's client, which would lower its proportional set size.
  */
 function prepareEnvironment(scratch: string): NodeJS.ProcessEnv {
   fs.copyFileSync(process.execPath, path.join(scratch, 'node'))

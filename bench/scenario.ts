@@ -1,8 +1,8 @@
 // A scenario is one benchmark together with its performance targets.
 //
 // A missed target does not fail any test or build, because machines differ and the noise on a shared machine exceeds
-// most regressions. The results are printed and stored for people to review. On a busy machine, compare the CPU time
-// per operation.
+// most regressions. The results are printed for people to review. On a busy machine, compare the CPU time per
+// operation.
 
 import { type BenchmarkResult, median, runAlternating } from './measurement-rounds.js'
 

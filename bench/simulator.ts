@@ -16,7 +16,10 @@ import type { Measurement, Scenario } from './scenario.js'
 
 const rounds = 7 // Each round has its own seed, because seeds generate different work.
 const repeats = 2 // The fastest repeat counts. Other processes can slow a run down through shared CPU caches, but never speed it up.
-/** In a real search, V8 has long since optimized the code. That takes about ten runs, and the first runs at a third of full speed. */
+/**
+ * The number of unmeasured runs that let V8 optimize the code, as it does early in a real search. Optimization takes
+ * about ten runs, and the first run reaches only a third of full speed.
+ */
 const warmUps = 12
 const storeDurationMs = 60_000
 const clusterDurationMs = 60_000

@@ -42,7 +42,7 @@ export class UpstreamMachine {
     return [this.#node.pid, this.#program.child.pid as number]
   }
 
-  /** Resolves to the milliseconds until the pods were Ready. */
+  /** A `start` request resolves to the milliseconds until the pods were Ready. A `remove` request resolves to 0. */
   request(request: MachineRequest): Promise<number> {
     this.#program.child.send(request)
     return this.#nextResponse()

@@ -14,7 +14,10 @@ import type { Measurement, Scenario } from './scenario.js'
 import { steadyWorkload, webDeployment } from './week-workload.js'
 
 const hourMs = 3_600_000
-/** With this step, no CronJob misses a run. More frequent tasks, such as renewing a node's Lease, run once per step. */
+/**
+ * If the clock advances in steps of this size, no CronJob misses a run. More frequent tasks, such as renewing a node's
+ * Lease, run once per step.
+ */
 const coarseStepMs = 60_000
 /** The step that `kabuki clock advance 1h` uses. */
 const fineStepMs = 1_000

@@ -15,7 +15,7 @@ import { formatDuration, parseDuration } from '../lib/runtime/std/index.js'
 import { isServiceRange, serviceRangeDescription } from './settings/service-ip-range.js'
 
 const dayMs = 86_400_000
-/** The longest delay of a timer is 2^31 ms. */
+/** A Node.js timer supports delays below 2^31 ms, which is a little under 25 days. */
 export const timerMsMax = 24 * dayMs
 
 /** The clock advances by at most ten years at a time. */

@@ -8,6 +8,7 @@ const dataDir = process.argv[2] as string
 const passesMax = 20
 const pauseMs = 100
 
-// Containers may write until they die, so repeat until a pass after the first finds nothing.
+// Containers may write until they die. So there are at least two passes, and the loop ends after a pass that finds
+// nothing to fix, or after `passesMax` passes.
 for (let pass = 0; pass < passesMax && existsSync(dataDir) && (makeDirectoriesRemovable(dataDir) || pass === 0); pass++)
   await sleep(pauseMs)

@@ -1,5 +1,6 @@
 // Prints output and errors. A closed pipe is not an error: after `kabuki up | head -3` the cluster keeps running.
-// All text goes through `write` or `writeError`, so that text from one user cannot control another user's terminal.
+// `write` and `writeError` pass their text through `toPrintable`, so that text from one user cannot control another
+// user's terminal.
 
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'

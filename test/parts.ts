@@ -56,7 +56,7 @@ export const partOf = (file: string): Part => parts.find(({ files }) => files.te
 const root = new URL('./', import.meta.url)
 const long = new URL('long.js', root).href
 
-/** `file` is a compiled file's path below `test`. */
+/** Whether a test file imports `long.ts`, directly or through a helper. `file` is the compiled file's path below `test`. */
 export function hasLongTests(file: string): boolean {
   const reached = new Set([new URL(file, root).href])
   for (const url of reached)

@@ -160,7 +160,7 @@ const rules: readonly Rule[] = [
     good: ['bin/kabuki.ts', '#!/usr/bin/env node\n// kabuki: what it is\nmain()']
   },
   {
-    name: 'file names are descriptive kebab-case nouns',
+    name: 'file names are in kebab case and avoid vague words',
     check: sources => kebabNames(sources),
     bad: [
       ['lib/store/raft/readIndex.ts', ''],

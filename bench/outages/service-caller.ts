@@ -10,8 +10,9 @@ import type { Trial } from './disruptions.js'
 
 const [host, windowMs, firstPort] = process.argv.slice(2)
 const healthChecks = 20
-// Connection tracking remembers an unanswered call for two minutes. A call from the same port would go to the same endpoint, even if
-// that has been removed, and one such call would decide the length of the outage.
+// Each call uses a new source port, because connection tracking remembers an unanswered call for two minutes. A call
+// from the same port would go to the same endpoint, even if the endpoint has been removed, and one such call would
+// decide the length of the outage.
 let nextPort = Number(firstPort)
 
 const call = (): Promise<boolean> =>

@@ -1,6 +1,7 @@
-// Two-phase commit with presumed abort, with one coordinator and two participants. Sections refer to Mohan, Lindsay and Obermarck,
-// "Transaction Management in the R* Distributed Database Management System" (1986). The coordinator remembers a commit until everyone has
-// acknowledged it, and answers "abort" for every transaction that it does not know.
+// Two-phase commit with presumed abort, with one coordinator and two participants. Sections refer to Mohan, Lindsay and
+// Obermarck, "Transaction Management in the R* Distributed Database Management System" (1986). The coordinator
+// remembers a commit until both participants have acknowledged it, and replies "abort" to an inquiry about an unknown
+// transaction.
 
 import {
   type Actor,

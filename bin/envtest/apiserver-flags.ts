@@ -78,8 +78,8 @@ export const apiserverFlagKinds: FlagKinds = {
 }
 
 /**
- * These controllers run by default, because test suites do not do their work by hand. The others stay off, because
- * tests expect their workloads to stay unchanged, and count service accounts.
+ * These controllers run by default, because test suites do not imitate them by hand. Without nodes, the other
+ * controllers are off by default, because tests expect their workloads to stay unchanged, and count service accounts.
  */
 const controllersDefault = [
   'garbage-collector-controller',
@@ -95,7 +95,10 @@ const unsupportedPlugins = new Set([
 ])
 const nodesMax = 100
 
-/** Covers everything except the store's location and the token file. */
+/**
+ * The caller adds the remaining options, such as the store's location, the token file, the feature gates and the API
+ * server settings.
+ */
 export function clusterOptionsOf(flags: ParsedFlags, environment: Readonly<Record<string, string | undefined>>): ClusterOptions {
   if ((lastValue(flags, 'insecure-port') ?? '0') !== '0') throw new Error('--insecure-port: the API is served over TLS only')
   const nodes = parseCount(lastValue(flags, 'nodes') ?? environment.KABUKI_NODES ?? '0', 'nodes (KABUKI_NODES)', nodesMax)

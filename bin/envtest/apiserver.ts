@@ -47,7 +47,10 @@ async function main(args: readonly string[]): Promise<void> {
   await cluster.ended
 }
 
-/** With kabuki's etcd stand-in, the data is stored in files. A real etcd stores it itself. */
+/**
+ * With kabuki's etcd stand-in, the cluster stores its data in the stand-in's data directory. With a real etcd, the
+ * cluster uses that etcd as its store.
+ */
 async function resolveStore(flags: ParsedFlags): Promise<Pick<ClusterOptions, 'dataDir' | 'etcd' | 'isUnrecorded'>> {
   const servers = listValues(flags, 'etcd-servers')
   const [first] = servers

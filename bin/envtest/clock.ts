@@ -1,4 +1,5 @@
-// Offers the cluster's clock to the Go test that started this API server, if that was built with the flag from `kabuki clock go-flag`.
+// Offers the cluster's clock to the Go test that started this API server, if the test was built with the flag from
+// `kabuki clock go-flag`.
 
 import { appendFileSync, rmSync } from 'node:fs'
 import { type Cluster, type FollowParams, handleControlRequest } from '../../lib/cluster/index.js'

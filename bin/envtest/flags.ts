@@ -3,8 +3,8 @@
 // Every flag takes effect, is listed as having no effect, or is rejected.
 
 /**
- * A `text` flag needs a value, and a `switch` may have one after `=`. `ignored` and `idle switch` flags are parsed in
- * the same two ways, but are ignored.
+ * A `text` flag needs a value, and a `switch` may have one after `=`. The kinds `idle` and `idle switch` are parsed
+ * like `text` and `switch`, but have no effect.
  */
 export type FlagKind = 'text' | 'switch' | 'idle' | 'idle switch'
 export type FlagKinds = Readonly<Record<string, FlagKind>>

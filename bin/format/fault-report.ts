@@ -35,7 +35,10 @@ const keyOf = ({ atUs, text }: Sentence): string => `${atUs} ${text}`
  */
 const isVerdict = ({ text }: Sentence): boolean => text.startsWith('Everything is healthy')
 
-/** Reports a missing milestone only if the fault could have caused it. */
+/**
+ * Formats the times until the fault was noticed, a new leader was elected and a write succeeded. A milestone that was
+ * not reached is mentioned only if it is relevant to the fault.
+ */
 export function milestoneLines({ isHarm, mayElect, mayBeNoticed, fromUs, untilUs, noticedUs, leader, write }: FaultImpact): string[] {
   const after = (us: number): string => `after ${formatDurationUs(us - fromUs)}`
   const lines: string[] = []

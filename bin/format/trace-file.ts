@@ -1,4 +1,4 @@
-// Writes a simulated run to a trace file that the playground can open.
+// Writes a run or a recorded history to a trace file that the playground can open.
 // Records are streamed, so memory does not grow with the run. A file whose name ends in `.gz` is compressed.
 
 import { closeSync, openSync, writeSync } from 'node:fs'

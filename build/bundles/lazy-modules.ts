@@ -2,8 +2,8 @@
 // loaded on demand.
 //
 // These modules are:
-// - the ports that a bundle's actors do not declare, which an actor that joins the thread later may need
-// - the API server's rules and the stand-in images, where only a flag needs them
+// - the I/O ports that a bundle's actors do not declare, in case an actor that joins the thread later needs them
+// - the API server and the stand-in images, in bundles that import them only to parse a flag
 // - the code that injects faults, measures the first write after a fault, exposes faults as objects, runs the
 //   dashboard's experiments, changes nodes, and moves the clocks of programs
 

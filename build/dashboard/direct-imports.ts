@@ -33,7 +33,7 @@ function rewriteImport(importer: string, names: string, indexPath: string): stri
 
 const exportsByIndex = new Map<string, ReadonlyMap<string, string>>()
 
-/** Maps each name that an index module exports to the file that defines it. */
+/** Maps each name that an index module re-exports from its folder to the source file. Names that are renamed with `as` are skipped. */
 function readIndexExports(indexPath: string): ReadonlyMap<string, string> {
   const files = exportsByIndex.get(indexPath) ?? new Map<string, string>()
   if (exportsByIndex.has(indexPath)) return files

@@ -47,7 +47,8 @@ export function readEtcdProtos(): EtcdDescriptor {
   for (const [name, definition] of Object.entries(loaded)) {
     if ('format' in definition) {
       const { type } = definition as unknown as { readonly type: ProtoMessage }
-      if ('field' in type) messages[name] = type.field.map(field => fieldOf(name, field)) // A type without fields is an enum.
+      // Enums have no `field` property, and are skipped.
+      if ('field' in type) messages[name] = type.field.map(field => fieldOf(name, field))
       continue
     }
     for (const { path, requestType, responseType, requestStream, responseStream } of Object.values(definition)) {

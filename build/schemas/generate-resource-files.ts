@@ -1,7 +1,7 @@
 // Generates `dist/resources` from upstream's packages.
 //
-// The files are regenerated only when an input changes: `api.txt`, the versions of the packages, or the compiled
-// generator itself.
+// The files are regenerated only when an input changes: `api.txt`, the versions of the packages, the served kinds, the
+// schemas of the kabuki.dev API group, or the compiled generator itself.
 
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -24,10 +24,7 @@ interface TargetViolation {
   readonly excerpt: string
 }
 
-/**
- * Returns a smaller history that violates the same guarantee as the input. If the result may have gaps, it is marked as
- * `toPartialHistory`.
- */
+/** Returns a smaller history that violates the same guarantee as the input. If the result may have gaps, its `partial` field is set. */
 export function shrinkHistory(input: StoreCheckInput, target: TargetViolation): StoreHistory {
   const budget = new Budget()
   return shrinkToContradiction(input.history, target, budget) ?? shrinkToPrefix(input, target, budget)
@@ -167,7 +164,11 @@ export function minimizeSubset<V>(all: readonly V[], predicate: (subset: readonl
   return retained
 }
 
-/** Keeps only the violating lease, and drops reads that are not needed. Operations that may have ended or renewed it stay. */
+/**
+ * Keeps only the operations on the violating lease, and drops the reads that the violation does not need. Unneeded
+ * successful renewals are dropped too, unless the violated guarantee is `leaseEnds`. All other operations on the lease
+ * stay.
+ */
 export function shrinkLeases(history: LeaseHistory, { guarantee, excerpt }: TargetViolation): LeaseHistory {
   const budget = new Budget()
   const inExcerpt = history.operations.find(operation => excerpt.includes(describeLeaseOperation(operation)))

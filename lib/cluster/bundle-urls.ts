@@ -13,7 +13,10 @@ export const janitorUrl = new URL(`${bundle}janitor-process.js`, import.meta.url
 export const clockPreloadUrl = new URL(`${bundle}clock-preload.js`, import.meta.url)
 export const catalogUrl = new URL(`${bundle}roster.js`, import.meta.url).href
 
-/** The bundles that hold the code of several actors. Every other actor has a bundle named after it. kube-proxy has both kinds. */
+/**
+ * The bundles that hold the code of several actors. Every other actor has a bundle named after it. Some actors listed
+ * here, such as kube-proxy, also have a bundle of their own.
+ */
 export const sharedBundles = {
   'controller-manager': ['controller-manager', 'controller'],
   containers: ['containers', 'container'],
@@ -27,7 +30,8 @@ type Layout = Partial<Pick<ClusterConfig, 'threads' | 'nodeThreads'>>
 /** Returns the bundle of a thread that starts for this actor. It also holds the actors that will share the thread. */
 export function bundleOf(actor: string, { threads, nodeThreads }: Layout): string {
   if (threads === 'one' && actor === 'store') return 'control-plane' // The store starts first.
-  if (nodeThreads === 'one' && actor === 'kube-proxy') return 'kubelet' // Either may start first.
+  // The kubelet and kube-proxy share a thread, and either may start first.
+  if (nodeThreads === 'one' && actor === 'kube-proxy') return 'kubelet'
   if (actor === 'prober') return 'dashboard'
   return actor === 'controller' ? 'controller-manager' : actor
 }

@@ -1,4 +1,4 @@
-// The threaded runtime, configured with a cluster's ports and their shared network.
+// The threaded runtime, configured with a cluster's I/O ports and the network that they share.
 
 import type { HostNetworkNode, KernelRules } from '../containers/pod-network/node/index.js'
 import {
@@ -63,7 +63,7 @@ export class ClusterRuntime extends Runtime {
   readonly hasThread = (name: string): boolean => this.where.named(name) !== undefined
   readonly restartsOf = (actor: string): number => this.where.restartsOf(actor)
   readonly wipe = (machine: string): void => wipeDisk(this.dataDir, machine)
-  /** Returns the actors of that machine that share a thread with other machines. */
+  /** Returns the machine's actors that run in a thread that does not belong to this machine. */
   readonly lodgersOf = (machine: string): string[] =>
     this.where.parts
       .filter(component => machineOf(component.address) === machine && machineOf(component.thread) !== machine)
@@ -124,7 +124,7 @@ export class ClusterRuntime extends Runtime {
 }
 
 export interface RosterModule extends ActorCatalog {
-  /** Custom ports by kind. They add to or replace the cluster's ports. */
+  /** Custom I/O ports by kind. They add to or replace the built-in ones. */
   readonly ports?: Readonly<Record<string, PortLoader<LegacyPortServices>>>
 }
 
@@ -136,7 +136,10 @@ const portsOf = ({ ports: customPorts = {} }: RosterModule): PortTable => ({
 /** Call this once, from the entry module of the worker thread. */
 export const runClusterWorker = (catalog: RosterModule | Promise<RosterModule>): void => runWorker(catalog, portsOf)
 
-/** For compatibility with earlier releases, the custom ports of an actor catalog also receive the network as part of their services. */
+/**
+ * For compatibility with earlier releases, the custom I/O ports of an actor catalog also receive the address table and
+ * the firewall in their services.
+ */
 type LegacyPortServices = PortServices & {
   readonly addresses: AddressTable
   readonly fences: Firewall

@@ -28,7 +28,7 @@ export interface ClusterFacts {
   readonly id: string
   /** If this is absent, the version is 1.34. */
   readonly kubernetesVersion?: string
-  /** The cluster's time minus the machine's time, as of the last run at normal speed. */
+  /** The cluster's time minus the machine's time, when the metadata was last saved. */
   readonly clockOffsetMs: number
   /** The last saved cluster time. It keeps the cluster's clock from running backwards if the machine's clock does. */
   readonly clusterMs: number
@@ -58,8 +58,9 @@ const probeTimeoutMs = 2_000
 const freeBytesMin = 16 * 2 ** 20 // This is about what a new cluster writes in its first minutes.
 
 /**
- * Creates and locks the directory, and resolves to a function that releases it. Until then, `handleRequest` serves the
- * control socket and no other process can use the directory. Errors include advice for the user.
+ * Creates and locks the directory, and resolves to a function that releases it. Until that function is called,
+ * `handleRequest` serves the control socket and no other process can use the directory. Errors include advice for the
+ * user.
  */
 export async function holdDataDir(
   dataDir: string,

@@ -60,7 +60,10 @@ export function heapLimitsOf(config: ClusterConfig, actor: string): Partial<Heap
   }
 }
 
-/** Returns the quota that was asked for, or else the largest that fits, up to the default. Throws an Error if it does not fit the budget. */
+/**
+ * Returns the requested store quota, or else the largest that fits in memory, up to the default. Throws if the
+ * requested quota needs more than `threadMemoryBytes`.
+ */
 export function storeQuotaOf(config: ClusterConfig, memoryBytes: number): number {
   const { storeQuotaBytes, threadMemoryBytes, threads, stores, apiservers } = config
   if (storeQuotaBytes > 0 && threadMemoryBytes > 0 && threadMemoryBytes < neededBudgetOf(config))

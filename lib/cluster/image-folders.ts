@@ -7,7 +7,7 @@ import type { ClusterConfig } from '../topology/index.js'
 
 const bytesMax = 16 << 20 // The size is limited because each node holds a copy.
 
-/** Images that are JS modules are returned unchanged. Throws if a directory is too large. */
+/** Images that are not directories are returned unchanged. Throws if a directory is too large. */
 export const loadDirectoryImages = (images: ClusterConfig['images']): ClusterConfig['images'] =>
   images.map(image => {
     const root = image.url.startsWith('file:') ? fileURLToPath(image.url) : ''

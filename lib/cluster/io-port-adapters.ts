@@ -22,7 +22,7 @@ export const ports: PortTable = {
   resources: immediatePort(async () => (await import('../io/resources/node/port.js')).createResourcesPort),
   router: async () => (await import('../kubernetes/network/ingress-router/node/port.js')).router,
   runc: async () => (await import('../containers/runc/node/port.js')).loadRunc(),
-  // This port is marked immediate, which lets its thread busy-wait, because it is harmless if the result of a hash
+  // This I/O port is marked immediate, which lets its thread busy-wait, because it is harmless if the result of a hash
   // arrives a moment late.
   secrets: immediatePort(async () => (await import('../io/crypto/node/port.js')).createCryptoPort),
   shell: async () => (await import('../containers/shell/node/port.js')).loadShell(),

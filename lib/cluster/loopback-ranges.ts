@@ -34,7 +34,7 @@ const fileName = 'addresses.json'
 const claimPort = 40_404
 const claimHost = '255.254'
 
-/** Rejects only if no /16 range is free. */
+/** Rejects if fewer than two /16 ranges are free, or if the claim cannot be saved. */
 export async function claimAddresses({ dataDir, startAt, tryListen = listenExclusively }: ClaimOptions): Promise<ClaimedAddresses> {
   const file = path.join(dataDir, fileName)
   const previous = readClaim(file)

@@ -121,8 +121,8 @@ function readSegmentHeader(file: string): Uint8Array {
 }
 
 /**
- * The volumes of real containers use real file ownership, while those of stand-ins keep it in an index, so the two are
- * incompatible. This throws if the runtime changes between the two while the directory has any volume.
+ * Real containers use real file ownership in their volumes, while stand-ins record ownership in an index, so their
+ * volumes are incompatible. This throws if the runtime changes between the two while the directory has any volume.
  */
 export function withRuntime(stored: StoredCluster, { runtime }: ClusterConfig, dataDir: string): StoredCluster {
   const isReal = runtime === 'runc'

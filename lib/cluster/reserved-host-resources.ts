@@ -1,5 +1,6 @@
-// Holds what a running cluster owns exclusively: its data directory, loopback addresses and ports. They are freed on release or when the
-// process exits. A temporary directory is removed even if the process is killed.
+// Holds what a running cluster owns exclusively: its data directory, loopback addresses and TCP ports. They are freed
+// on release or when the process exits. With real containers, a janitor process removes a temporary directory even if
+// this process is killed.
 
 import * as fs from 'node:fs'
 import * as os from 'node:os'
@@ -102,7 +103,10 @@ async function claimEtcdPort(port: number, ports: readonly number[]): Promise<Re
 
 const temporaryDirectories = new Set<TemporaryDirectory>()
 
-/** One listener serves all directories: Node warns at the eleventh, and tests start many clusters at once. */
+/**
+ * One `exit` listener serves all directories, because Node warns about more than ten listeners, and tests start many
+ * clusters at once.
+ */
 function removeTemporaryDirectories(): void {
   for (const directory of temporaryDirectories) directory.remove()
 }

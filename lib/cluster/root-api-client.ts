@@ -20,7 +20,10 @@ const contentTypes: Partial<Record<Method, string>> = {
   APPLY: 'application/apply-patch+yaml'
 }
 
-/** Tries each running API server in turn. PATCH sends a strategic merge patch, and APPLY does a server-side apply. */
+/**
+ * Tries the running API servers in turn until one responds. PATCH sends a strategic merge patch, and APPLY does a
+ * server-side apply.
+ */
 export async function callApi<T>(
   { topology, runtime }: ClusterActors,
   method: Method,

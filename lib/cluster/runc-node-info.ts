@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process'
 import { release } from 'node:os'
 
 const timeoutMs = 10_000
-/** Maps Node's architecture names to Go's, where they differ. */
+/** Maps the architecture names of Node.js to those of Go, where they differ. */
 const architectures: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386', ppc64: 'ppc64le' }
 
 export const readRuncNodeInfo = (): Promise<Record<'version' | 'architecture' | 'kernelVersion', string>> =>

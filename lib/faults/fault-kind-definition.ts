@@ -50,7 +50,7 @@ export interface FaultKind<Name extends string = string, Options = object> {
    * start, which become `hit.held`.
    */
   heldComponents?(resolved: ResolvedFault<Options>): readonly string[] | undefined
-  /** The time after which it ends. Default: `forMs`. */
+  /** Returns the time after which the fault ends. The default is `forMs`. */
   endsAfterMs?(fault: FaultBase & Options): number | undefined
   actions?(resolved: ResolvedFault<Options>): readonly HostAction[]
   /** Returns the message that the command prints. The default is `descriptions`, the host's descriptions of the actions. */

@@ -19,7 +19,7 @@ import type { FaultTopology, PodInfo } from './targets/topology.js'
 export interface HealingPlan {
   /** The faults that end completely. */
   readonly faultsToEnd: readonly ActiveFault[]
-  /** Returns the targets that remain of each other fault. */
+  /** Returns the remaining targets of a fault that is only partly healed. */
   readonly remainingOf?: (active: ActiveFault) => AffectedTargets
   readonly actions: readonly HostAction[]
   readonly hit: AffectedTargets

@@ -42,7 +42,7 @@ export const needsRunningTarget = (action: HostAction): action is Extract<HostAc
 export interface FaultHost {
   /** Returns the current time on the real clock. */
   nowMs(): number
-  /** Runs the steps after a delay. Returns a function that cancels them. */
+  /** Runs the generator that `steps` returns after a delay. Returns a function that cancels the timer. */
   after(delayMs: number, steps: () => FaultSteps<unknown>): () => void
   topology(query: TopologyQuery): HostResult<FaultTopology>
   /** Returns warnings about limits of the fault that the topology does not reveal. Called after `topology`. */

@@ -53,7 +53,7 @@ export class KubeletConditions {
     this.#host = host
   }
 
-  /** Returns the steps that send the first message about each change. The host runs them concurrently. */
+  /** Returns one generator per change, which sends the first message about that change. The host runs them concurrently. */
   applyConditions(conditions: FaultConditions): FaultSteps<void>[] {
     const before = this.#conditions
     this.#conditions = conditions

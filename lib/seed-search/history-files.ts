@@ -1,5 +1,5 @@
-// Formats a history as JSON lines for `kabuki check` and as an HTML page. If the history alone shows the violation, the page shows the
-// smallest part of it that does.
+// Formats a history as JSON lines for `kabuki check` and as an HTML page. If a store, lease or auth history alone shows
+// the violation, the page shows a minimized part of that history. An API history is not minimized.
 
 import {
   type AnyHistory,

@@ -65,8 +65,8 @@ export async function searchWorkloads(...args: Parameters<typeof searchSeeds<Wor
 }
 
 /**
- * Marks all results as undecided if no seed had a successful write, because the checkers then had nothing to examine.
- * It is acceptable if faults prevent all writes in only some seeds.
+ * Marks all results as undecided if no seed failed or had a successful write, because the checkers then had nothing to
+ * examine. It is acceptable if faults prevent all writes in only some seeds.
  */
 function undecidedIfIdle(results: readonly SeedResponse[]): readonly SeedResponse[] {
   if (results.some(result => result.acknowledged > 0 || isFailing(result))) return results

@@ -15,7 +15,7 @@ import {
   workloads
 } from '../workloads/index.js'
 
-/** Runs seeds, either in a thread pool or in the current thread. */
+/** The part of a thread pool that shrinking needs. */
 type Runner = Pick<SeedPool, 'threads' | 'run'>
 
 export interface ShrinkResult<Name extends string = WorkloadName, Result = SeedResponse> extends ShrunkCase<Name> {

@@ -86,7 +86,7 @@ export async function checkCluster(
   let unmet: readonly Violation[] = []
   for (const untilMs = performance.now() + withinMs; ; await sleep(pollMs)) {
     await catchUp()
-    // Once an `always` invariant is violated, there is no point in waiting for the others.
+    // Once an `always` invariant is violated, there is no point in waiting for the `eventually` conditions.
     unmet = checker.violations.length > 0 ? [] : checkInvariants(eventualInvariants, checker.snapshot)
     if (unmet.length === 0 || performance.now() >= untilMs) break
   }

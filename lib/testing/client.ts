@@ -70,7 +70,7 @@ interface Resource {
 const responseTimeoutMs = 30_000
 const untilTimeoutMs = 30_000
 const retryMs = 20
-/** The server closes a connection after 90 s without a request. A request sent at that moment would fail. */
+/** Idle connections are dropped after this time. The server closes them after 90 s, and a request sent at that moment would fail. */
 const idleTimeoutMs = 30_000
 const fieldManager = 'kabuki'
 

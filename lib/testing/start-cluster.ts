@@ -243,7 +243,7 @@ export async function startCluster({ crds = [], ...options }: StartOptions = {})
   child.stderr.setEncoding('utf8').on('data', text => {
     errors = (errors + text).slice(-errorBytesMax)
   })
-  child.stdin.on('error', () => undefined) // The process has already exited.
+  child.stdin.on('error', () => undefined) // A write error means that the process has already exited.
   const line = await new Promise<string>(resolve => {
     let text = ''
     child.stdout.setEncoding('utf8').on('data', chunk => {

@@ -80,7 +80,10 @@ export interface ClusterConfig {
   readonly advertiseAddress: string | undefined
   /** TCP ports of this machine's 127.0.0.1 that pods can reach as `host.kabuki.internal`. */
   readonly allowHostPorts: readonly number[]
-  /** With `one`, the control plane shares a thread. It starts faster and uses less memory, but does less in parallel. */
+  /**
+   * With `one`, the control plane components of each machine share a thread. They start faster and use less memory, but
+   * do less in parallel.
+   */
   readonly threads: 'each' | 'one'
   /** With `one`, the first eight nodes' kubelets and kube-proxies share a thread. This saves memory, but a hang stops them all. */
   readonly nodeThreads: 'each' | 'one'

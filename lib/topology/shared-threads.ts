@@ -19,7 +19,10 @@ interface ThreadGroup {
   readonly last: number
 }
 
-/** Returns the nodes that share threads with this one, or undefined if it has its own threads. An added node always has its own. */
+/**
+ * Returns the nodes that share threads with this one, or undefined if it has its own threads. A node beyond the
+ * configured count always has its own.
+ */
 export function threadGroupOf(
   { nodes, runtime, nodeThreads }: ClusterConfig,
   { hasThreads }: { readonly hasThreads?: boolean },

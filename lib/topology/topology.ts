@@ -177,7 +177,10 @@ const etcdArgs = ({ etcdPort, etcdInsecure }: ClusterConfig, { clusterId, tls }:
   listen: { address: '127.0.0.1', firstPort: etcdPort, ...(etcdInsecure ? {} : { tls }) }
 })
 
-/** Whether other kabuki processes may join this cluster. They cannot share Services on this process's loopback addresses. */
+/**
+ * Whether other kabuki processes may join this cluster. That needs an external etcd, and Services that are not on this
+ * process's own loopback addresses.
+ */
 export const isSharedCluster = ({ etcd, advertiseAddress, serviceCidr }: ClusterConfig): boolean =>
   etcd !== undefined && (advertiseAddress !== undefined || serviceCidr !== '')
 /** Adds this process's unique start ID if a process on another machine could be using the same member names. */

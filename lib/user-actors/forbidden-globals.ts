@@ -1,6 +1,7 @@
-// Replaces the host's clock, randomness, timers and I/O in a user's code. Calling one of these globals or reading its
-// properties breaks a rule, but merely referring to it does not. This keeps ordinary code deterministic. It is not a
-// sandbox: code that looks for the real globals can find them.
+// Replaces the host's clock, randomness, timers and I/O in a user's code. Using one of them breaks a rule of
+// `rules.ts`, but merely referring to the global does not. The deterministic parts of `Date` and `Math` remain
+// available. This keeps ordinary code deterministic. It is not a sandbox: code that looks for the real globals can find
+// them.
 
 import { rules, type ThrowViolation } from './determinism-rules.js'
 

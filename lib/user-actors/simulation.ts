@@ -66,16 +66,22 @@ export function createSimulatedActors(
   }
 }
 
-/** Creates a stepper that applies `steps` to the events of a cluster that runs this system. Call it before the simulation starts. */
+/**
+ * Creates a stepper that injects the fault steps at their events, in a cluster that runs the user's system. Call this
+ * function before the simulation starts.
+ */
 export function createStepper(cluster: SimulatedCluster, system: LoadedSystem, steps: readonly FaultStep[]): Stepper {
   return new Stepper(cluster, system.addresses, decodeSavedState, steps)
 }
 
 export interface SimulatedRun {
   readonly verdict: RunVerdict
-  /** The faults that were injected. A scheduled fault is rejected if its target is already down. */
+  /**
+   * The scheduled faults that were injected. A fault is left out if it was rejected, for example because its target was
+   * already down.
+   */
   readonly strikes: readonly Strike[]
-  /** Undefined if the run has neither steps nor a guide. */
+  /** This is undefined if the run has neither fault steps nor a guide that chooses them. */
   readonly stepper: Stepper | undefined
   readonly endUs: number
   readonly traceHash: string
@@ -84,7 +90,7 @@ export interface SimulatedRun {
 export interface SimulateOptions extends ScheduleOptions {
   readonly steps?: readonly FaultStep[] | undefined
   readonly createGuide?: (stepper: Stepper, world: World) => StepGuide
-  /** Ends the run early, so that `eventually` may not be checked. */
+  /** The time at which to end the run early. The `eventually` conditions may then go unchecked. */
   readonly endUs?: number | undefined
   readonly observer?: WorldObserver | undefined
   readonly onLog?: ((record: LogRecord) => void) | undefined

@@ -1,6 +1,6 @@
 // Validates what a user's file passes to `defineSystem`, and converts it to the form that hosts need.
 //
-// Guarantee: no field is silently ignored. Each error is one sentence with the file name and the path of the field.
+// Guarantee: no field is silently ignored. Each error message names the file and says what is wrong.
 
 import type { FaultName } from '../faults/index.js'
 import type { RestartPolicy } from '../runtime/actor/index.js'

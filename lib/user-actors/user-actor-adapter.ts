@@ -35,7 +35,10 @@ export interface AdapterOptions {
    * ordered after an earlier save. By default, operations are logged.
    */
   readonly report?: (ctx: RuntimeContext, report: ActorReport) => void
-  /** Called at each turn. If the system takes too many turns, it returns a description of the violation, which fails the actor. */
+  /**
+   * Called at each turn. If the user's actors take too many turns, it returns a description of the violation, which
+   * fails the current actor.
+   */
   readonly checkTurnRate?: () => string | undefined
 }
 
@@ -206,7 +209,8 @@ class Incarnation implements ContextHost {
         return action === undefined ? call() : this.instance.throwViolation(action, rules.busyLoop)
       })
     } catch (error) {
-      // The effects of a failed turn are discarded, including its logs. They help to find the cause, so we add them to the error.
+      // The effects of a failed turn are discarded, including its logs. The logs help to find the cause, so we add the
+      // latest ones to the error.
       const message = [(error as Error).message, ...this.#ctx.recentLogs.map(text => `It logged: ${text}`)].join('\n')
       throw Object.assign(new Error(message), { stack: message })
     }

@@ -5,8 +5,8 @@ import type { AnyActor } from '../runtime/actor/index.js'
 import type { Injection, LogRecord, MessagePassingOptions, WorldObserver } from '../runtime/sim/index.js'
 
 /**
- * The options of a run. Except for the duration, they only remove faults, clients or operations, and leave the rest as
- * in the full run.
+ * The options of a run. The limits `strikes`, `clients`, `watchers` and `operations` only remove faults, clients or
+ * operations, and leave the rest as in the full run.
  */
 export interface RunOptions {
   /** How long faults are injected. For a whole cluster, it is the length of the entire run. The default depends on the workload. */

@@ -14,11 +14,11 @@ export interface SeedRequest {
 
 export interface SeedResponse extends RunResult {
   readonly history?: StoreHistory
-  /** Present for a whole-cluster workload, whose clients use the Kubernetes API instead of the store. */
+  /** Present if the history was requested for a whole-cluster workload, whose clients use the Kubernetes API instead of the store. */
   readonly api?: ApiHistory
-  /** Present for the lease workload. */
+  /** Present if the history was requested for the lease workload. */
   readonly leases?: LeaseHistory
-  /** Present for the auth workload. */
+  /** Present if the history was requested for the auth workload. */
   readonly auth?: AuthHistory
   /** True if the run ended with a fault-free period, so that watches had time to catch up. */
   readonly isQuiet?: boolean

@@ -1,5 +1,5 @@
-// Tests that `startCluster` accepts the same options as `kabuki up`, and rejects them with the same messages. Files may
-// use Windows encodings and line endings.
+// Tests that `startCluster` accepts the same options as `kabuki up`, and rejects invalid ones with the same messages.
+// The files that options name may use Windows encodings and line endings.
 
 import { pathToFileURL } from 'node:url'
 import t from 'tap'

@@ -14,8 +14,8 @@ t.test('a field in the API table exists only between its since and until version
 })
 
 /**
- * These fields need no entry, because upstream keeps them even when their gate is disabled, dedicated code drops them,
- * or they are never stored.
+ * These fields need no entry in `gatedFields`, because upstream keeps them even when their gate is disabled, dedicated
+ * code drops them, or they are never stored.
  */
 const notInTable =
   /ContainerStatus\.(allocatedResources|stopSignal)|\.tolerations|EphemeralContainerCommon|TypedObjectReference|^apiextensions|Volume(Source|Status)\.image|^meta\/v1\.List/

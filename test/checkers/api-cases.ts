@@ -30,7 +30,10 @@ export const state = (name: string, revision: number, overrides: Partial<ApiStat
 const rejected = (code: number, reason: string): ApiOutcome => ({ kind: 'failed', code, reason, definite: true })
 export const lost: ApiOutcome = { kind: 'failed', code: 0, reason: 'closed', definite: false }
 
-/** An operation by client `c`, with its start and end time. A write's `mark` is its position in the list, counted from 1. */
+/**
+ * An operation with its start and end time. The client is `c` by default. The `mark` of a create, update or patch is
+ * its position in the list, counted from 1.
+ */
 export type Op = [
   verb: ApiInvocation['verb'],
   name: string,

@@ -1,5 +1,5 @@
-// A simple model of an API server for ConfigMaps, with at most one planted bug. The real workloads' users and watchers call it, and every
-// request takes effect at one moment between its start and end.
+// A simple model of an API server, with at most one planted bug. The real workloads' users and watchers call it. A
+// request that is not lost takes effect at one moment between its start and end.
 
 import { type ApiGuarantee, ApiRecorder, type ApiViolation, apiGuarantees, checkApi } from '../../lib/checkers/index.js'
 import { type ApiResult, type Resource, resources, statusError } from '../../lib/kubernetes/client/index.js'

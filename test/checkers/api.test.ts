@@ -1,4 +1,4 @@
-// Tests the API checkers on small histories that each violate one guarantee, and then on a model API server with and without bugs.
+// Tests the API checkers on small valid and invalid histories, and then on a model API server with and without bugs.
 
 import t from 'tap'
 import {

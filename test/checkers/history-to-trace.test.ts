@@ -1,4 +1,4 @@
-// Tests that any recorded history converts to a trace that the playground can open, with each violation at the right time.
+// Tests that recorded histories convert to traces that the playground can open, with each violation inside the trace's time span.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import * as path from 'node:path'
@@ -17,7 +17,7 @@ function recordsOf(file: string): TraceRecord[] {
   return historyRecords(decoded.history, checkHistory(decoded).violations)
 }
 
-t.test('every kind of history converts to a trace with messages and a verdict', t => {
+t.test('store, register, API and lease histories convert to traces with messages and a verdict', t => {
   const kinds = ['store-stale-read-paused', 'watch-back-in-time', 'register-new-old-inversion', 'api-stale-read', 'lease-expires-early']
   t.equal(kinds.filter(kind => readdirSync(histories).includes(`${kind}.jsonl`)).length, kinds.length)
   for (const kind of kinds) {

@@ -179,7 +179,7 @@ function randomRun(random: Random, isCorrupted: boolean): Run {
   return { operations, watches }
 }
 
-/** Corrupts the response of one random operation. */
+/** Picks a random operation, and tries to corrupt its response. An operation without a successful response is left unchanged. */
 function corruptResponse(random: Random, operations: StoreOperation[]): void {
   const target = operations[integerBelow(random, operations.length)]
   if (target?.outcome?.ok !== true || target.kind === 'compact' || target.kind === 'revision') return

@@ -1,4 +1,5 @@
-// Tests that histories survive encoding and decoding, that invalid lines are rejected by number, and that sampled histories pass.
+// Tests that histories survive encoding and decoding, that an invalid line is rejected with its line number, and that
+// generated histories pass.
 
 import t from 'tap'
 import {

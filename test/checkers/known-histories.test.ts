@@ -88,7 +88,7 @@ t.test('the sample histories cover every verdict and the watch, lease, auth and 
   t.strictSame(
     Object.keys(guarantees).filter(name => name.startsWith('watch') && name !== 'watchTrue' && !guaranteesCoveredFor('store').has(name)),
     [],
-    'each watch guarantee has a violating history'
+    'each watch guarantee except watchTrue has a violating history'
   )
   t.strictSame(
     Object.keys(guarantees).filter(name => name.startsWith('lease') && !guaranteesCoveredFor('lease').has(name)),
@@ -100,7 +100,7 @@ t.test('the sample histories cover every verdict and the watch, lease, auth and 
       name => name.startsWith('auth') && name !== 'authTokenEverywhere' && !guaranteesCoveredFor('auth').has(name)
     ),
     [],
-    'each auth guarantee has a violating history'
+    'each auth guarantee except authTokenEverywhere has a violating history'
   )
   t.strictSame(
     Object.keys(apiGuarantees).filter(name => !guaranteesCoveredFor('api').has(name)),

@@ -1,4 +1,4 @@
-// Checks known lease histories against the guarantees that they should violate. Times are in seconds.
+// Tests the lease checker on valid histories, and on histories that violate a known guarantee. The times in the rows are in seconds.
 
 import t from 'tap'
 import {

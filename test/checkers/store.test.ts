@@ -105,7 +105,7 @@ const histories: { name: string; operations: StoreOperation[]; watches?: WatchRe
   },
   { name: 'an indeterminate write may have no effect', operations: [a1, write(1, 2, put('b', 'x'), lost), a2] },
   {
-    name: 'only one of two indeterminate deletes may take effect',
+    name: 'two indeterminate deletes of one key may produce a single revision',
     operations: [a1, write(11, 12, del('a'), lost), write(13, 14, del('a'), lost), read(40, 50, 3, [])]
   },
   {

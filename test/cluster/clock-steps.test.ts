@@ -5,7 +5,7 @@ import { carriedOverTimers, chooseStepMs } from '../../lib/cluster/control/clock
 
 const dayMs = 86_400_000
 
-/** Lets a day pass for timers with these periods, and returns the times at which each fired. */
+/** Simulates a day of timers with these periods. Returns the number of clock steps, and the times at which each timer fired. */
 function simulateDay(periodsMs: number[], { isBusy = false } = {}) {
   const timers = periodsMs.map(periodMs => ({ periodMs, dueMs: periodMs, fired: [] as number[] }))
   let before: number[] = []

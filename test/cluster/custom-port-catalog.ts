@@ -1,4 +1,4 @@
-// An actor catalog with a custom port that reports its thread's view of the address table and the firewall.
+// An actor catalog with a custom I/O port that reports its thread's view of the address table and the firewall.
 
 import type { RosterModule } from '../../lib/index.js'
 import { type AnyActor, ask } from '../../lib/runtime/actor/index.js'

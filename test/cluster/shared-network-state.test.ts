@@ -1,4 +1,5 @@
-// Tests that the ports in all threads of the public `Runtime` share one address table and one firewall. It opens no connections.
+// Tests that the I/O ports in all threads of the public `Runtime` share one address table and one firewall. The test
+// opens no connections.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
@@ -21,5 +22,5 @@ t.test('address and firewall updates reach both running threads and threads that
 
   await runtime.call('worker-1/asker', 30_000, 'fence', { gates: [], pods: { '127.9.1.6': { into: [] } }, services: {} })
   for (let tries = 0; tries < 3000 && (await readState('root/asker'))[1].length === 0; tries++) await sleep(20)
-  t.strictSame(await readState('root/asker'), ['worker-1', ['127.9.1.6']], 'a firewall that a port sets reaches other threads')
+  t.strictSame(await readState('root/asker'), ['worker-1', ['127.9.1.6']], 'a firewall that an I/O port sets reaches other threads')
 })

@@ -31,7 +31,7 @@ export class ClusterScenarioContext extends ScenarioContext {
     return this.#settle(step, false)
   }
 
-  /** Like `snapshot`, but the kubelets start new pods and terminate deleted ones in the meantime. */
+  /** Like `compareState`, but the kubelets start new pods and terminate deleted ones in the meantime. */
   runPodsAndCompare(step: string): Promise<void> {
     return this.#settle(step, true)
   }

@@ -17,7 +17,7 @@ const kabuki = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
 const startMsMax = 180_000
 const serviceRange = '--service-cluster-ip-range=10.96.0.0/16'
 
-/** Throws an Error that says what to install. */
+/** Throws an Error that says what to install if a real program is not on the PATH, or is from another Kubernetes version. */
 export function requirePrograms(hasControllers: boolean): void {
   const programs = ['etcd', 'kube-apiserver', ...(hasControllers ? ['kube-controller-manager', 'kube-scheduler'] : [])]
   const folders = (process.env.PATH ?? '').split(delimiter)
@@ -135,7 +135,10 @@ const credentials = ['--tls-cert-file=server.crt', '--tls-private-key-file=serve
 const ports = { claims: 21_400, first: 21_500, perRun: 20 }
 let lastPort: number | undefined
 
-/** A port looks free until its program has started. So each run claims a range, and runs side by side do not collide. */
+/**
+ * Returns the next free TCP port. A port looks free until its program has started, so each run claims its own range to
+ * avoid collisions with concurrent runs.
+ */
 async function nextPort(): Promise<number> {
   lastPort ??= ports.first + ((await claimFreePort(ports.claims)).port - ports.claims) * ports.perRun
   lastPort = await freePort('127.0.0.1', lastPort + 1)

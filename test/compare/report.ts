@@ -16,7 +16,10 @@ export class Report {
     return differences(normalize(real), normalize(ours)).filter(difference => findKnownDifference(location, difference) === undefined)
   }
 
-  /** Prints any new differences. `context` is printed with them, and may be the object that was sent. */
+  /**
+   * Prints the differences that are neither known nor already printed. `context`, such as the object that was sent, is
+   * printed with them.
+   */
   compare(location: string, [real, ours]: Pair<unknown>, context = ''): void {
     this.#compared++
     const lines = differences(normalize(real), normalize(ours)).flatMap(difference => {

@@ -106,8 +106,8 @@ export class ScenarioContext {
   }
 
   /**
-   * Polls an asynchronous result and compares it once it is stable. `isBehind` returns true if it is only stable
-   * because a controller has not started its work.
+   * Polls `snapshot`, and compares its results once they are stable or the wait times out. `isBehind` returns true
+   * while a controller has not started its work, in which case stable results may still change.
    */
   protected async compareWhenStable(step: string, snapshot: () => Promise<Pair<unknown>>, isBehind = () => false): Promise<void> {
     const location = `${this.namespace}: ${step}`

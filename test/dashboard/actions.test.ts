@@ -1,5 +1,4 @@
-// Tests the actions that the dashboard offers for a machine or an actor. Every fault can be healed, and the cluster
-// accepts every action.
+// Tests which actions the dashboard offers for a machine or an actor, and how action requests are parsed and validated.
 
 import t from 'tap'
 import { faultButtonsFor, faultsFor, readAction } from '../../lib/dashboard/actions/index.js'

@@ -16,7 +16,7 @@ const stuck = new Set<number>()
 let owner = ''
 const traceRecords: any[] = [{ what: 'clock', atUs: 5_000_000, clusterMs: Date.now(), scale: 1 }]
 
-/** Builds a fake port. The fakes below record the messages that they receive. */
+/** Builds a fake I/O port with the given message handlers. */
 const fakePort = (name: string, on: object) => (portOwner: string) => {
   if (name === 'http') owner = portOwner
   return { name, init: () => null, on } as any

@@ -29,7 +29,7 @@ const object = (key: string, atUs: number, data: unknown = {}): any => ({
 })
 const readBack = (text: string): any[] => new TraceReader().parseChunk(formatTraceLine(head as any) + text)
 
-t.test('sampling too many messages keeps the most informative ones', async t => {
+t.test('when there are too many messages, sampling keeps the rare ones and spreads the rest over time', async t => {
   const beats = Array.from({ length: 1_000 }, (_, at) => message(at + 1))
   t.equal(sampleMessages(beats, 1_000), beats, 'all messages are kept if they fit')
   const vote = [message(2_001, { type: 'vote' }), message(2_002, { cause: 2_001, kind: 'answer', type: '' })]

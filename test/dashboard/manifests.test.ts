@@ -1,4 +1,4 @@
-// Tests applying manifests that a user enters in the dashboard, and the errors for invalid ones.
+// Tests how the dashboard applies the manifests that a user enters, reports invalid ones, and scales and restarts workloads.
 
 import t from 'tap'
 import { applyText, performObjectAction, removeObject } from '../../lib/dashboard/manifests/index.js'

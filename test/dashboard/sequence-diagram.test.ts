@@ -1,4 +1,5 @@
-// Tests the sequence diagram in a real browser. A trace of a failing system opens on its last steps, and the controls work.
+// Tests the sequence diagram in a real browser. The trace of a failed run of a user's actors opens on its last steps,
+// and the controls work.
 
 import t from 'tap'
 import { formatTraceLine, type TraceRecord, traceVersion } from '../../lib/runtime/trace/index.js'

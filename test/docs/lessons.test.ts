@@ -58,7 +58,11 @@ t.test("a lesson's lines match a run even if times and generated names differ", 
   )
   t.hasStrict(matchOutput(page, run.slice(0, 3)), { missing: page[1] }, 'status codes and small numbers must match exactly')
   t.hasStrict(matchOutput(page, run.toReversed()), { missing: page[1] }, 'lines in a different order do not match')
-  t.hasStrict(matchOutput(page, run, { free: hashToken }), { missing: page[0] }, 'in command output, only hashes may differ')
+  t.hasStrict(
+    matchOutput(page, run, { free: hashToken }),
+    { missing: page[0] },
+    'times and names must match exactly if only hashes are allowed to differ'
+  )
   t.equal(matchOutput(['2.001 s  … → control-0  revision 41…'], run).found[0].text, '2.000 s  … → control-0  revision 40…')
   t.end()
 })

@@ -21,7 +21,7 @@ t.test('the guides and the manual stay within their word limits', async t => {
   t.ok(words <= 60_000, `the manual has at most 60,000 words (${words})`)
 })
 
-t.test('the index links to every page', async t => {
+t.test('the index links to every page except the contributing pages and the individual lessons', async t => {
   const index = docs.find(({ path }) => path === 'docs/README.md').text
   const listed = docs.filter(({ path }) => !/^docs\/(README|contributing\/|lessons\/\d)/.test(path))
   t.strictSame(

@@ -1,6 +1,9 @@
-// Finds a page's quoted lines in the output of a run. Any change to an actor's messages shifts times, revisions and random names, so these
-// may differ, but a name must be the same in all lines. Everything else must match exactly.
-// If several lines match, it picks the one whose delay after the previous line is closest to the page's.
+// Finds a page's quoted lines in the output of a run. Any change to an actor's messages shifts times, revisions and
+// random names, so these may differ, but a generated name must map to the same name in all lines. Everything else must
+// match, apart from spacing and text that the page elides with `…`.
+//
+// If several lines match, an identical line is preferred, and then the line whose delay after the previous line is
+// closest to the page's.
 
 const randomCharacter = '[bcdfghjklmnpqrstvwxz2456789]' // Kubernetes uses these characters in generated names.
 const time = String.raw`\d+(?:\.\d+)? (?:µs|ms|s|min)\b(?: \d+ s\b)?`

@@ -46,8 +46,8 @@ const timeInWords = String.raw`\b(?:${amount}) (?:(?:micro|milli)seconds?|second
 const figure = new RegExp(`${variableToken.source}|${number}|${timeInWords}`, 'gi')
 
 /**
- * Returns the times, names and numbers in the prose that appear in no block or source comment. Whole seconds are
- * exempt, because they only tell the reader where to look.
+ * Returns the times, names and numbers in the prose that appear in no block, source comment or `not measured` comment.
+ * Timestamps such as `3.000 s` are exempt, because they only tell the reader where to look.
  */
 export function findUnsourcedValues({ blocks, prose, sources, others }) {
   const blockText = blocks.flatMap(({ lines, shown }) => [...lines, ...shown.flatMap(text => text.lines)]).join('\n')

@@ -17,7 +17,7 @@ const sorted = (names: Iterable<string>): string[] => [...new Set(names)].sort()
 const captures = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(match => match[1])
 const codeIn = (text: string): string[] => captures(text, /`([^`]+)`/g)
 
-/** Returns the cells of each table row under a heading that contains a code span. */
+/** Returns the cells of the table rows under a heading. Rows without a code span are left out. */
 function rowsOf(page: string, heading: string): string[][] {
   const sections = page.split(/^## /m).filter(section => section.startsWith(heading))
   const rows = captures(sections.join('\n'), /^\|(.*`.*)\|$/gm)
@@ -149,7 +149,10 @@ t.test('docs/reference/annotations.md has the variables that the source reads, a
     ...captures(source, /\b(?:env|environment)\.([A-Z]\w+|npm_\w+)/g),
     ...captures(source, /\{([^{}]*)\} = \w+\.env(?:ironment)?\b/g).flatMap(names => captures(names, /\b([A-Z][A-Z\d_]+)\b/g))
   ]
-  /** Variables that the system reads on kabuki's behalf, or that kabuki sets for other programs. */
+  /**
+   * Variables that the patterns above miss, because they are read indirectly or set for other programs. Each maps to
+   * text that shows its use in the source.
+   */
   const indirect = {
     HOME: 'os.homedir()',
     TMPDIR: 'os.tmpdir()',

@@ -1,5 +1,5 @@
 // Sends invalid requests to one cluster over TLS, both directly and through kubectl, and checks that they change
-// nothing. Then it stops the cluster, damages the logs of store members, and starts the cluster again.
+// nothing. The test then stops the cluster, damages the logs of store members, and starts the cluster again.
 
 import { readdirSync, readFileSync, readlinkSync, statSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'

@@ -1,7 +1,8 @@
 // Runs `kabuki chaos run --check` on real threads. Clients and watchers use the API over HTTPS during random faults,
 // and the checkers then verify the history.
 //
-// It runs in `test:long`. KABUKI_CHAOS_SECONDS sets the duration, and KABUKI_CHAOS_SEED the seed.
+// The tests that start a cluster run only in `test:long`. KABUKI_CHAOS_SECONDS sets the duration, and KABUKI_CHAOS_SEED
+// the seed.
 
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'

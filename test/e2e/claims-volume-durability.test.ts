@@ -1,4 +1,5 @@
-// Tests persistent volume claims through stops, kills and disk damage, in a cluster that does not run as root. It runs in `test:long`.
+// Tests persistent volume claims through stops, kills and disk damage. The cluster runs as the user `nobody` if the
+// test can switch users. These tests run only in `test:long`.
 
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'

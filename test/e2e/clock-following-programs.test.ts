@@ -1,4 +1,4 @@
-// Go and Node programs follow the cluster's clock, which moves only while they are idle.
+// Tests that Go and Node programs follow the cluster's clock, which skips ahead only while they are idle.
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { once } from 'node:events'

@@ -14,7 +14,7 @@ import { command, node, type Output, portStart, runNode, TestCluster, until } fr
 const nobody = 65_534
 const graceMs = 4_000
 const dayMs = 86_400_000
-const days = isLong ? 13 : 1 // How far the clock is advanced. Each day takes two seconds.
+const days = isLong ? 13 : 1 // How many days the clock is advanced. Each day takes about two seconds of real time.
 const kabuki = (...args: string[]) => runNode([command, ...args])
 const isGone = (pid: number): boolean => {
   try {

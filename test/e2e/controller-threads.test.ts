@@ -1,4 +1,5 @@
-// Tests that with `controllerThreads: 'each'` every controller has its own thread, but is still paused and stopped with its manager.
+// Tests that with `controllerThreads: 'each'` every controller has its own thread, but is still paused and stopped with
+// the controller manager.
 
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
@@ -61,16 +62,20 @@ for (const threads of ['each', 'one'] as const) {
         'a power loss': () => chaos.kill(manager, { stayDown: true, power: true })
       }
       for (const [name, inject] of Object.entries(faults)) {
-        await t.test(`${name} of the manager stops its controllers`, name === 'a pause' ? { timeout: timeoutMs } : longOnly, async t => {
-          await inject()
-          t.strictSame(await controllers('running'), [])
-          await scaleUp()
-          await settled()
-          t.equal(await pods(), replicas - 1)
-          await chaos.resume(manager)
-          await hasReady(replicas)
-          await settled()
-        })
+        await t.test(
+          `${name} of the controller manager stops its controllers`,
+          name === 'a pause' ? { timeout: timeoutMs } : longOnly,
+          async t => {
+            await inject()
+            t.strictSame(await controllers('running'), [])
+            await scaleUp()
+            await settled()
+            t.equal(await pods(), replicas - 1)
+            await chaos.resume(manager)
+            await hasReady(replicas)
+            await settled()
+          }
+        )
       }
 
       await t.test('a fault on one controller does not affect the others', longOnly, async t => {
@@ -87,7 +92,7 @@ for (const threads of ['each', 'one'] as const) {
         await chaos.resume()
       })
 
-      await t.test('controller threads exit when the manager loses its Lease', longOnly, async t => {
+      await t.test('controller threads exit when the controller manager loses its Lease', longOnly, async t => {
         const lease = {
           apiVersion: 'coordination.k8s.io/v1',
           kind: 'Lease',

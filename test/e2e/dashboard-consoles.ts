@@ -67,7 +67,10 @@ export async function testConsoles(t: Test, cluster: TestCluster, dashboardUrl: 
   })
 }
 
-/** The connection stays open until the test ends. */
+/**
+ * Sends a GET request, and resolves on the response or the upgrade. The connection stays open until `close` is called
+ * or the test ends.
+ */
 const open = (t: Test, url: URL, headers: Record<string, string> = {}) =>
   new Promise<{ readonly status: number | undefined; readonly response: IncomingMessage; close(): void }>((resolve, reject) => {
     const onResponse = (response: IncomingMessage, socket: Duplex = response.socket): void => {

@@ -92,7 +92,7 @@ t.test('DNS can be killed or paused before its first use, and a lookup starts it
   t.ok(await untilHostResolvesTo(apiServiceIp))
 })
 
-t.test('lookups depend on the DNS component, and on no other component', { timeout }, async t => {
+t.test('lookups fail while DNS is paused, but work without kube-proxy or the control plane', { timeout }, async t => {
   await applyPod('shell', 'default', { image: 'tutum/dnsutils', command: ['sleep', 'infinity'] })
   await applyPod('module', 'default', { image: 'module' })
   await applyPod('server', 'kube-system', { image: 'server:1', ports: [{ containerPort: 53, protocol: 'UDP' }] })

@@ -59,7 +59,7 @@ const kubectl = ({ port, cert, key }: ClientConfig, ...args: string[]): Promise<
   })
 
 t.test(
-  'started as by controller-runtime, the binaries serve probes, trust the client CA, keep state across a restart and exit with their parent',
+  "with controller-runtime's flags, the binaries serve probes, trust the client CA and keep state across a restart, and etcd exits with its parent",
   async t => {
     const directory = t.testdir({ certs: {}, etcd: {} })
     const file = (name: string): string => path.join(directory, 'certs', name)
@@ -144,7 +144,7 @@ t.test(
   }
 )
 
-t.test('started as by fabric8, the binaries accept a self-signed client certificate and leave no process after SIGKILL', async t => {
+t.test("with fabric8's flags, the binaries accept a self-signed client certificate and leave no process after SIGKILL", async t => {
   const directory = t.testdir({ certs: {}, etcd: {} })
   const file = (name: string): string => path.join(directory, 'certs', name)
   for (const [name, hosts] of [

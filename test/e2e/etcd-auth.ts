@@ -13,7 +13,10 @@ const permissionDeniedError = 'etcdserver: permission denied'
 const authFailedError = 'etcdserver: authentication failed, invalid user ID or password'
 const authManagementError = 'etcdserver: invalid auth management'
 
-/** An etcdctl command and a substring of its expected output. A leading `!` means that the command must fail with that error. */
+/**
+ * An etcdctl command and a substring of its expected output, or the whole output for a `get` of keys. A leading `!`
+ * means that the command must fail with that error.
+ */
 type CommandCase = readonly [command: string, says: string]
 
 const casesWithAuthDisabled: readonly CommandCase[] = [

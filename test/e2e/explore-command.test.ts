@@ -57,7 +57,7 @@ t.test('an invalid command line exits with code 2, because code 1 means findings
   t.match(readFileSync(join(folder, 'old.xml'), 'utf8'), 'tests="1" failures="0" errors="1"')
 })
 
-t.test('a run does not pass if its time limit expires before the reference is learned', async t => {
+t.test('explore has no verdict if its time limit expires before the runs without faults have finished', async t => {
   const { code, stdout } = await explore(createProject(t), 'steps', ...quickFlags, '--for', '1s', ...operator)
   t.equal(code, 2)
   t.match(stdout, /^no verdict: stopped before learning/m)
@@ -140,7 +140,7 @@ t.test('an upgrade passes if the new version takes over, and has no verdict if t
   t.match(await upgradeFrom('./gone'), { code: 2, stderr: /program \.\/gone not found/ })
 })
 
-t.test('a replay uses the cached reference, unless a module that the operator imports has changed', { skip }, async t => {
+t.test('a replay reuses the cached runs without faults, unless a module that the operator imports has changed', { skip }, async t => {
   const folder = createProject(t, { 'main.mjs': "await import('./operator.mjs')" })
   const replay = (...extraArgs: string[]) =>
     explore(folder, 'steps', ...quickFlags, '--plan', killPlan, ...extraArgs, '--', 'node', 'main.mjs')

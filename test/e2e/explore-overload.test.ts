@@ -1,4 +1,4 @@
-// When kabuki's own cluster fails, `explore` tries again and does not blame the user's input.
+// Tests that `explore` retries when kabuki's own cluster fails, and does not report that failure as an input error.
 
 import t from 'tap'
 import { explore, type RunningCluster } from '../../lib/index.js'

@@ -47,7 +47,7 @@ const clusterCount = 5
 const queue = rows.values()
 t.jobs = clusterCount
 for (let at = 0; at < clusterCount; at++)
-  t.test(`each fault has its effect, and heals: cluster ${at}`, { skip, timeout: 1_200_000 }, async t => {
+  t.test(`each fault has its effect and can be healed (cluster ${at})`, { skip, timeout: 1_200_000 }, async t => {
     const cluster = await startCluster({ port: portStart + 10 * at, ...clusterConfig })
     t.teardown(() => cluster.stop())
     await runTable(t, createSubject(cluster), queue)

@@ -1,7 +1,7 @@
-// Injects each fault into each kind of target. The tests check how the cluster actually behaves, and do not rely on
-// what the fault command reports.
+// Injects kills, pauses, power losses and link faults into machines, threads and actors. The tests check how the
+// cluster actually behaves, and not only what the fault command reports.
 //
-// `npm test` injects faults into a controller and cuts the power of a machine. KABUKI_LONG=1 runs all combinations.
+// `npm test` runs the first two tests. KABUKI_LONG=1 runs all of them.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'

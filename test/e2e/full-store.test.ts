@@ -63,7 +63,10 @@ t.teardown(async () => {
 })
 t.setTimeout(timeout)
 
-/** Creates objects until one is rejected for the quota. A busy machine may also let a write time out. */
+/**
+ * Creates objects until one is rejected, normally for the quota. Statuses 429, 503 and 504 are ignored, because a busy
+ * machine can cause them.
+ */
 async function fillStore(make: (name: string) => KubernetesObject, prefix: string) {
   const names: string[] = []
   let rejection: ApiError | undefined
@@ -141,7 +144,7 @@ step('a full store still serves reads, lists and deletes', async t => {
   t.match(await cluster.kubectlOk('delete', 'pod', 'web'), 'deleted', 'a graceful deletion succeeds, although it starts with an update')
 })
 
-step('a full store accepts updates of the same size, and their history stays within the budget', async () => {
+step('a full store accepts repeated updates of the same size', async () => {
   for (let count = 0; count < (isLong ? 3_000 : 10); count++) await client.patch(secret(`secret-${count % 10}`))
 })
 

@@ -113,7 +113,7 @@ for (const runtime of ['stand-in', 'runc'].filter(name => name.includes(process.
     t.teardown(() => Promise.all([cluster.end(), registry?.stop()]))
     const { run, commandFor, failing: findFailingCalls } = await deploy(cluster, registry?.image('busybox') ?? standInImage)
     const chaos = (commandLine: string, ...extraArgs: string[]) => cluster.kabukiOk('chaos', ...commandLine.split(' '), ...extraArgs)
-    // Without a delegated cgroup, the fault warns that it does not affect traffic sent by hostNetwork pods.
+    // Without a delegated cgroup, `kabuki chaos` warns that the fault does not affect traffic sent by hostNetwork pods.
     const missesHostNetwork = (await chaos('slow worker-1 --by 20ms')).includes('hostNetwork')
     if (missesHostNetwork) t.pass('link faults affect hostNetwork clients', { skip: 'no cgroup v2 is delegated' })
     const calls = [...new Set(`${rows.map(row => row[2]).join(' ')} far>dns net2>far net2>host net1>near`.split(' '))].filter(

@@ -8,7 +8,10 @@ import { Client } from '../../lib/testing/index.js'
 import { TestCluster, until } from './cli-cluster-harness.js'
 
 const timeout = 600_000
-/** A response that has not arrived within this time counts as stalled. A slow machine therefore cannot make the test fail. */
+/**
+ * How long the test waits to confirm that no response arrives. A slow machine can only delay responses further, so it
+ * cannot make this check fail.
+ */
 const stalledMs = 500
 const pod = '{apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {nodeName: worker-1, containers: [{name: web, image: nginx}]}}'
 

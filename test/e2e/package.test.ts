@@ -149,7 +149,7 @@ t.test('a process can start several clusters at once, and they are cleaned up wh
   t.notOk(existsSync(firstDir) || existsSync(secondDir), 'both directories are gone')
 })
 
-t.test('the package ships a V8 code cache that covers the code a cluster runs', async t => {
+t.test('the package ships a V8 code cache for the apiserver that covers more code than a cold cache', async t => {
   const bundle = path.join(installed, 'dist/bundle')
   const cold = new Script(readFileSync(path.join(bundle, 'code-apiserver.js'), 'latin1')).createCachedData().length
   const packed = readFileSync(path.join(bundle, cacheName('apiserver'))).length

@@ -186,7 +186,7 @@ t.test('trust bundles and pod certificates work with stand-in pods', { timeout: 
   })
 })
 
-t.test('simulated pods wait for their certificates too', { skip, timeout: 120_000 }, async t => {
+t.test('a simulated pod starts only once it has its certificate and trust bundle', { skip, timeout: 120_000 }, async t => {
   const cluster = await startCluster({ kubernetesVersion: '1.37', runtime: 'simulated' })
   t.teardown(() => cluster.stop())
   const { client, pending, respond, issue, event, running } = createSignerHarness(cluster)

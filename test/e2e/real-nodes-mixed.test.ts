@@ -31,7 +31,7 @@ async function testCutByAddress(t: Test, site: LabCluster): Promise<void> {
   const [plane, far] = site.nodes
   const curlCommand = `curl -ksm5 ${site.url}/livez`
   for (const { name } of site.nodes) await site.kabuki('chaos', 'cut', name)
-  t.not((await far.attempt(curlCommand)).status, 0, 'a cut affects all clients on a real node')
+  t.not((await far.attempt(curlCommand)).status, 0, 'a cut also blocks clients other than the kubelet on a real node')
   t.equal(await plane.run(curlCommand), 'ok', 'a cut does not affect clients on the machine that runs kabuki')
   await site.kabuki('chaos', 'heal', '--all')
 }

@@ -107,7 +107,8 @@ async function assertNoRollout(t: Test, cluster: TestCluster, release: string): 
     }
     const found = (await list([...workloads, 'apps/v1/ControllerRevision', 'v1/Pod']))
       .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-      .filter(({ metadata }) => !metadata.name?.startsWith('yearly-')) // The CronJob creates a new pod after each New Year.
+      // The yearly CronJob may have started a pod since the data was saved.
+      .filter(({ metadata }) => !metadata.name?.startsWith('yearly-'))
       .map(({ kind, metadata, revision }) => `${kind} ${metadata.name} ${metadata.uid} ${revision ?? metadata.generation ?? '-'}`)
     t.strictSame(found.sort(), readList(`${release}/workloads.txt`), `no rollout starts after ${stepName}`)
   }

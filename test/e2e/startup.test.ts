@@ -32,7 +32,10 @@ function spawnUp(args: readonly string[], env: Readonly<Record<string, string>> 
   return { process: child, ended, output: () => output.stdout + output.stderr }
 }
 
-/** Runs kubectl with the kubeconfig passed as a flag. `TestCluster` explains why. */
+/**
+ * Runs kubectl with the kubeconfig passed as a flag. If the file in KUBECONFIG were missing, kubectl would fall back to
+ * localhost:8080.
+ */
 const kubectl = (dataDir: string, ...args: string[]): Promise<Output> =>
   run(kubectlPath(), [`--kubeconfig=${path.join(dataDir, 'kubeconfig')}`, ...args], kubectlEnv(dataDir))
 

@@ -46,7 +46,7 @@ async function runPod(name: string, container: object, spec: object = {}): Promi
   await cluster.kubectlOk('run', name, `--image=${containerSpec.image}`, `--overrides=${overrides}`)
 }
 
-t.test('Node and Python servers run with three replicas each, and probes measure the outage caused by a killed node', onlyLong, async t => {
+t.test('Node and Python servers run as Deployments, respond to probes, and restart after their node is killed', onlyLong, async t => {
   if (!hasPython) t.skip('Python: there is no python3')
   const servers = { 'node-app': [process.execPath, 'server.mjs'], ...(hasPython && { 'python-app': ['python3', 'server.py'] }) }
   const names = Object.keys(servers)

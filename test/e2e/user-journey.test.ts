@@ -1,5 +1,5 @@
-// Walks through a typical user's session on one cluster with the real kubectl. It then kills each component in turn and
-// checks that the cluster recovers.
+// Walks through a typical user's session on one cluster with the real kubectl. The test then kills each control plane
+// component, a node and the whole process, and checks that the cluster recovers.
 
 import { get } from 'node:http'
 import { join } from 'node:path'

@@ -195,96 +195,103 @@ async function start(): Promise<Cluster> {
   return cluster
 }
 
-t.test('an informer and 220 watchers miss no event when the store leader and the API server are killed', { timeout: 600_000 }, async t => {
-  const cluster = await start()
-  t.teardown(() => cluster.stop())
-  const kabuki = async (...args: string[]): Promise<string> => (await runNode([command, ...args, '--data-dir', cluster.dataDir])).stdout
-  const admin = readKubeconfig(cluster.kubeconfig)
-  const connections = Array.from({ length: sessions }, () => new ReconnectingConnection(admin))
-  const writerConnection = new ReconnectingConnection(admin)
-  const object = JSON.stringify({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } })
-  t.equal(
-    (await requestOverHttp2(writerConnection.session, { method: 'POST', path: '/api/v1/namespaces', headers: json, body: object })).status,
-    201
-  )
-  const first = await requestOverHttp2(writerConnection.session, { path: configMaps })
-  const from = Number(first.json.metadata.resourceVersion)
-  const watchers = connections.flatMap(connection => Array.from({ length: watchersPerSession }, () => new Watcher(connection, from)))
-  const args: WatcherActorArgs = { apiserver: 'control-0/apiserver', namespace, from, watchers: actorWatcherCount }
-  await cluster.runtime.startActor(watchActorRef, 'watching', args)
-  const informer = startInformer(cluster.kubeconfig)
-  const writer = new Writer(writerConnection)
-  t.teardown(() => {
-    for (const watcher of watchers) watcher.stop()
-    for (const connection of [writerConnection, ...connections]) connection.close()
-    return informer.stop()
-  })
-  const waitForWrites = async (count: number): Promise<void> => {
-    const target = writer.acknowledged.length + count
-    await until(`${count} more writes`, async () => writer.acknowledged.length >= target)
+t.test(
+  '220 watchers miss no event, and an informer catches up, when the store leader and the API server are killed',
+  { timeout: 600_000 },
+  async t => {
+    const cluster = await start()
+    t.teardown(() => cluster.stop())
+    const kabuki = async (...args: string[]): Promise<string> => (await runNode([command, ...args, '--data-dir', cluster.dataDir])).stdout
+    const admin = readKubeconfig(cluster.kubeconfig)
+    const connections = Array.from({ length: sessions }, () => new ReconnectingConnection(admin))
+    const writerConnection = new ReconnectingConnection(admin)
+    const object = JSON.stringify({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } })
+    t.equal(
+      (await requestOverHttp2(writerConnection.session, { method: 'POST', path: '/api/v1/namespaces', headers: json, body: object }))
+        .status,
+      201
+    )
+    const first = await requestOverHttp2(writerConnection.session, { path: configMaps })
+    const from = Number(first.json.metadata.resourceVersion)
+    const watchers = connections.flatMap(connection => Array.from({ length: watchersPerSession }, () => new Watcher(connection, from)))
+    const args: WatcherActorArgs = { apiserver: 'control-0/apiserver', namespace, from, watchers: actorWatcherCount }
+    await cluster.runtime.startActor(watchActorRef, 'watching', args)
+    const informer = startInformer(cluster.kubeconfig)
+    const writer = new Writer(writerConnection)
+    t.teardown(() => {
+      for (const watcher of watchers) watcher.stop()
+      for (const connection of [writerConnection, ...connections]) connection.close()
+      return informer.stop()
+    })
+    const waitForWrites = async (count: number): Promise<void> => {
+      const target = writer.acknowledged.length + count
+      await until(`${count} more writes`, async () => writer.acknowledged.length >= target)
+    }
+
+    await waitForWrites(50)
+    const { leaders } = JSON.parse(await kabuki('status', '-o', 'json')) as ClusterStatus
+    await kabuki('chaos', 'kill', leaders.store as string)
+    await waitForWrites(50)
+    await kabuki('chaos', 'kill', 'control-0/apiserver')
+    await waitForWrites(50)
+    await writer.stop()
+
+    // The last write may have been a deletion, which returns no revision. One more write gives us the final revision.
+    const end = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'end' } })
+    const finalResponse = await requestOverHttp2(writerConnection.session, { method: 'POST', path: configMaps, headers: json, body: end })
+    t.equal(finalResponse.status, 201)
+    const lastRevision = Number(finalResponse.json.metadata.resourceVersion)
+    await until('every watcher has seen the last write', async () => watchers.every(({ revision }) => revision >= lastRevision))
+    t.strictSame(
+      watchers.flatMap(({ watchErrors }) => watchErrors),
+      [],
+      'events arrive in order and without duplicates'
+    )
+    const progress = await waitForActorProgress(
+      'every watcher in the actor has seen the last write',
+      cluster,
+      ({ revision }) => revision >= lastRevision
+    )
+    const seen = await cluster.runtime.call(watchActorRef, askTimeoutMs, 'seen')
+    if (!seen.ok) throw new Error(`the watchers inside do not say what they saw: ${seen.error.code}`)
+    t.strictSame(seen.value.faults, [])
+    const reference = (watchers[0] as Watcher).events
+    const expectedEvents = reference.map(({ revision, type, name }) => `${revision} ${type} ${name}`)
+    const all = [
+      ...seen.value.events,
+      ...watchers.map(({ events }) => events.map(({ revision, type, name }) => `${revision} ${type} ${name}`))
+    ]
+    t.equal(
+      all.filter(events => JSON.stringify(events) === JSON.stringify(expectedEvents)).length,
+      actorWatcherCount + watchers.length,
+      'all watchers saw the same events'
+    )
+    const revisions = new Set(reference.map(({ revision }) => revision))
+    t.strictSame(
+      writer.acknowledged.filter(({ revision }) => !revisions.has(revision)),
+      [],
+      'the watchers saw every acknowledged write'
+    )
+    t.ok(
+      [...watchers.map(({ resumeCount }) => resumeCount), ...progress.resumed].every(resumed => resumed >= 1),
+      'every watcher resumed at least once'
+    )
+    t.comment(
+      `${reference.length} events each, ${writer.failedCount} writes refused or unanswered, ${watchers[0]?.resumeCount} resumptions`
+    )
+
+    const list = await requestOverHttp2(writerConnection.session, { path: configMaps })
+    const summarize = (items: readonly any[]): string[] =>
+      items.map(({ metadata, data }) => `${metadata.name} ${metadata.resourceVersion} ${JSON.stringify(data)}`).sort()
+    const expected = summarize(list.json.items)
+    await until(
+      'the cache of the informer matches the list',
+      async () => JSON.stringify(summarize(informer.list())) === JSON.stringify(expected)
+    )
+    t.strictSame(summarize(informer.list()), expected)
+    t.ok(informer.state.restarts >= 1, 'the informer was interrupted too')
   }
-
-  await waitForWrites(50)
-  const { leaders } = JSON.parse(await kabuki('status', '-o', 'json')) as ClusterStatus
-  await kabuki('chaos', 'kill', leaders.store as string)
-  await waitForWrites(50)
-  await kabuki('chaos', 'kill', 'control-0/apiserver')
-  await waitForWrites(50)
-  await writer.stop()
-
-  // The last write may have been a deletion, which returns no revision. One more write gives us the final revision.
-  const end = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'end' } })
-  const finalResponse = await requestOverHttp2(writerConnection.session, { method: 'POST', path: configMaps, headers: json, body: end })
-  t.equal(finalResponse.status, 201)
-  const lastRevision = Number(finalResponse.json.metadata.resourceVersion)
-  await until('every watcher has seen the last write', async () => watchers.every(({ revision }) => revision >= lastRevision))
-  t.strictSame(
-    watchers.flatMap(({ watchErrors }) => watchErrors),
-    [],
-    'events arrive in order and without duplicates'
-  )
-  const progress = await waitForActorProgress(
-    'every watcher in the actor has seen the last write',
-    cluster,
-    ({ revision }) => revision >= lastRevision
-  )
-  const seen = await cluster.runtime.call(watchActorRef, askTimeoutMs, 'seen')
-  if (!seen.ok) throw new Error(`the watchers inside do not say what they saw: ${seen.error.code}`)
-  t.strictSame(seen.value.faults, [])
-  const reference = (watchers[0] as Watcher).events
-  const expectedEvents = reference.map(({ revision, type, name }) => `${revision} ${type} ${name}`)
-  const all = [
-    ...seen.value.events,
-    ...watchers.map(({ events }) => events.map(({ revision, type, name }) => `${revision} ${type} ${name}`))
-  ]
-  t.equal(
-    all.filter(events => JSON.stringify(events) === JSON.stringify(expectedEvents)).length,
-    actorWatcherCount + watchers.length,
-    'all watchers saw the same events'
-  )
-  const revisions = new Set(reference.map(({ revision }) => revision))
-  t.strictSame(
-    writer.acknowledged.filter(({ revision }) => !revisions.has(revision)),
-    [],
-    'the watchers saw every acknowledged write'
-  )
-  t.ok(
-    [...watchers.map(({ resumeCount }) => resumeCount), ...progress.resumed].every(resumed => resumed >= 1),
-    'every watcher resumed at least once'
-  )
-  t.comment(`${reference.length} events each, ${writer.failedCount} writes refused or unanswered, ${watchers[0]?.resumeCount} resumptions`)
-
-  const list = await requestOverHttp2(writerConnection.session, { path: configMaps })
-  const summarize = (items: readonly any[]): string[] =>
-    items.map(({ metadata, data }) => `${metadata.name} ${metadata.resourceVersion} ${JSON.stringify(data)}`).sort()
-  const expected = summarize(list.json.items)
-  await until(
-    'the cache of the informer matches the list',
-    async () => JSON.stringify(summarize(informer.list())) === JSON.stringify(expected)
-  )
-  t.strictSame(summarize(informer.list()), expected)
-  t.ok(informer.state.restarts >= 1, 'the informer was interrupted too')
-})
+)
 
 // Node 20 aborts the whole process if it reads the HTTP/2 sockets of a terminated worker. A thread therefore closes its
 // sockets before it is killed.

@@ -24,7 +24,7 @@ const report = (explored = {}, reporting = {}) =>
     { accepted: [], selection: 'all', artifactsOf: () => ({}), ...reporting }
   )
 
-t.test('an exploration passes only if a fault fired and nothing is unresolved', async t => {
+t.test('an exploration of all plans passes only if a fault fired and nothing is unresolved', async t => {
   const cases = [
     ['all passed', {}, 'passed'],
     ['time ran out', { ended: 'time', plans: plansWith('passed', 'not-played', 'not-fired') }, 'passed'],

@@ -181,7 +181,7 @@ t.test('at the limit of active faults, new faults are rejected but healing works
 })
 
 t.test(
-  'a partition keeps dropping packets silently when combined with a cut, and marks a machine as isolated only if it has no peer target',
+  'a partition still drops packets silently when combined with a cut, and only a partition with one target marks a machine as isolated',
   async t => {
     const [partition, cut] = ['partition worker-1 control-0', 'cut worker-1 control-0']
     const silent = { cut: true, silent: true }

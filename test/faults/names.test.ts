@@ -14,10 +14,10 @@ t.test('released fault names keep their meaning, so existing seeds generate the 
   for (const supported of faultListsByCommand) t.strictSame(read(supported.join(','), supported), supported)
 })
 
-t.test('a catalogue name covers each fault that a command can generate', async t => {
+t.test('each fault that a command can generate has a catalogue name, with four known exceptions', async t => {
   const known = [...catalogue.map(({ name }) => name), 'kill --power']
   const others = new Set(faultListsByCommand.flatMap(catalogueNamesOf).filter(name => !known.includes(name)))
-  t.strictSame([...others], ['clock-jump', 'clock-drift', 'loseFiles', 'strand'], 'the catalogue has no such faults')
+  t.strictSame([...others], ['clock-jump', 'clock-drift', 'loseFiles', 'strand'], 'only these four faults are missing from the catalogue')
   for (const supported of faultListsByCommand.slice(1))
     t.strictSame(new Set(read(catalogueNamesOf(supported).join(','), supported)), new Set(supported))
 })

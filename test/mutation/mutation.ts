@@ -10,7 +10,7 @@ import type { MutationWorkloadName } from './workloads.js'
 export interface Mutation {
   /** Describes what the mutated code does wrong. */
   readonly name: string
-  /** The published bug that this mutation imitates, or the statement in a paper that it violates, with a URL. */
+  /** The bug that this mutation imitates, or the statement in a paper or in documentation that it violates, with a URL. */
   readonly modelledOn: string
   readonly file: string
   /** The text replacements. Each applies to the mutation's `file` unless it names another. */

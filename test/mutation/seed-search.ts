@@ -1,4 +1,4 @@
-// Runs seeds of one bundled runner in sequence, either all of them or until one finds a violation.
+// Runs seeds of one runner module in sequence, either all of them or until one finds a violation.
 
 import { SeedPool } from '../../lib/runtime/threads/seed-pool.js'
 import type { MutationWorkload, RunnerResult } from './workloads.js'

@@ -1,5 +1,5 @@
-// Runs one seed of a store workload for the mutation tests. It uses `membership` if the plan changes members, and
-// otherwise picks the workload by seed.
+// Runs one seed of a store workload for the mutation tests. It uses the `membership` workload if `plan.movesEveryMs` is
+// set, and otherwise picks the workload by seed.
 
 import type { StoreRunConfig, WorkloadName } from '../../lib/workloads/index.js'
 import { runStoreWorkload } from './store-runner.js'

@@ -1,6 +1,8 @@
-// Small operators. Each has one bug that only a fault or an update exposes, and a fixed version without it.
+// Lists small operators. Each has one planted bug that a fault, an update or the passing of time exposes, and a fixed
+// version without it.
 //
-// Twelve follow the patterns of bugs that Sieve (OSDI'22) found in released operators. Each pattern's file describes its bug.
+// Twelve follow the patterns of bugs that Sieve (OSDI'22) found in released operators. Each pattern's file describes
+// its bug.
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
@@ -13,7 +15,7 @@ export interface PlantedOperator {
   readonly language: Language
   /** The name of a folder in `steps/`. */
   readonly steps: string
-  /** The plans that expose its bug. */
+  /** A pattern for the names of the `explore` plans that expose the operator's bug. */
   readonly plans: string
   /** The prefix of the ID of the finding that reports its bug. */
   readonly finding: string
@@ -103,7 +105,7 @@ const commandCache: Record<string, string[]> = {}
 export const oldVersionOf = (operator: PlantedOperator, isFixed: boolean) =>
   operator.plans.startsWith('upgrade:') ? { upgradeFrom: [...commandOf(operator, { isMended: isFixed }), '--old'] } : {}
 
-/** The first call for Go builds the program, which may download client-go. */
+/** Returns the command that runs the operator. The first call for a Go operator builds the program, which may download client-go. */
 export function commandOf({ name, language, clock }: PlantedOperator, { isMended = false } = {}): string[] {
   const key = `${language} ${clock}`
   commandCache[key] ??= programs[language](clock === true)

@@ -1,4 +1,4 @@
-// Runs the store with a planted bug: a restarted member serves every read from its own state, however stale.
+// Runs the store with a planted bug: a restarted member serves reads of the latest revision from its own state, however stale.
 
 import { store } from '../../actors/store.js'
 import type { AnyActor, Context } from '../../lib/runtime/actor/index.js'

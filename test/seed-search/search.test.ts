@@ -1,6 +1,7 @@
-// Runs random seeds of every workload. The default is 10 seeds, and `KABUKI_SIM_SEEDS` overrides it.
+// Runs consecutive seeds of every workload. The workloads share about 10 seeds by default, and `KABUKI_SIM_SEEDS`
+// overrides that number.
 //
-// `npm run test:long` (`KABUKI_LONG`) runs 96 seeds, plus the seeds that have found bugs before.
+// `npm run test:long` (`KABUKI_LONG`) runs about 96 seeds, plus the seeds that have found bugs before.
 
 import { readFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
@@ -12,7 +13,7 @@ import { inlineRunner } from './inline-runner.js'
 
 const seedsCount = Number(process.env.KABUKI_SIM_SEEDS ?? (isLong ? 96 : 10))
 const firstSeed = 1000
-const rerunFraction = 0.1 // The fraction of seeds that run a second time, in any thread.
+const rerunFraction = 0.1 // The fraction of seeds that run a second time, to check that runs are deterministic.
 const names = Object.keys(workloads) as WorkloadName[]
 const isCluster = (workload: WorkloadName): boolean => workloads[workload].scope === 'cluster'
 /** Relative numbers of seeds. A whole cluster runs everything, so it has the most that can go wrong. */

@@ -21,7 +21,10 @@ const ignores = {}
 const touches = { data: { key: 'old' } }
 const applies = { data: { key: 'new' } }
 
-/** Each plan lists what the operator does in its first update and in the repeat. */
+/**
+ * Returns the findings of `explore` for some update plans. Each argument stands for one plan, and lists what the
+ * operator writes in the plan's first run and in its repetition, if any.
+ */
 async function findingsOf(...plans: object[][]): Promise<string[]> {
   const run = async (spec: () => any) => {
     const [{ name }] = spec().route.steps

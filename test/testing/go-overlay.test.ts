@@ -1,4 +1,4 @@
-// A Go toolchain with which the clock cannot work is rejected with advice.
+// Tests the overlay that makes a Go program use the cluster's clock, and that an unsupported Go toolchain is rejected with advice.
 
 import t from 'tap'
 import { buildOverlay } from '../../lib/testing/clock/go-overlay.js'

@@ -1,4 +1,4 @@
-// Defines which folder may import which, where each npm package may be imported, and the exceptions to every lint rule.
+// Defines which folder may import which, where each npm package may be imported, and the exceptions to the lint rules.
 //
 // This file is data. A new folder is one row of `layout`, and a new package is one entry in a row. Every exception
 // needs a reason. The lists `longFiles` and `longFunctions` may only shrink: lower a number when the code gets shorter,
@@ -10,10 +10,7 @@ export interface Folder {
   /** The folders from which this folder may import only types, such as the protocol of an actor that it calls. */
   readonly types?: readonly string[]
   readonly packages?: readonly string[]
-  /**
-   * If set, the folder is compiled for Node, and may import `node:*`, await promises and read the clock. All other
-   * folders are pure.
-   */
+  /** If set, the folder may import `node:*`, await promises and read the clock. All other folders are pure. */
   readonly node?: true
   /**
    * The subfolders and files of a large folder, from the lowest level up. Each may import only earlier ones. Unlisted
@@ -38,12 +35,15 @@ export const layers: readonly string[] = [
 
 const base = of('runtime', 'std actor')
 
-/** The row for a port's folder, which holds its protocol and its simulated implementation. `uses` names other folders of `lib/io`. */
+/**
+ * The row for an I/O port's folder, which holds its protocol and its simulated implementation. `uses` names other
+ * folders of `lib/io`.
+ */
 const port = (name: string, uses = ''): Record<string, Folder> => ({
   [`lib/io/${name}`]: { imports: [...base, ...of('io', uses)], types: of('runtime', 'trace sim') }
 })
 
-/** The row for a port's real implementation on Node. */
+/** The row for an I/O port's real implementation on Node. */
 const nodePort = (name: string, uses = '', packages: readonly string[] = [], parts?: string): Record<string, Folder> => ({
   [`lib/io/${name}/node`]: {
     imports: [...base, 'lib/runtime/threads', ...of('io', `${name} ${uses}`)],

@@ -152,7 +152,7 @@ export function checkEntryPointsExist(sources: readonly Source[], entryPoints: t
     .map(folder => `${folder} has no entry point: create ${folder}/index.ts and export the folder's public names from it`)
 }
 
-/** Checks that actors import only types, such as protocols, from each other. */
+/** Checks that an actor imports only types, such as protocols, from another actor, unless `spawned` lists that actor as its child. */
 export function checkActorImports(sources: readonly Source[]): string[] {
   const problems: string[] = []
   for (const { path, imports } of sources) {

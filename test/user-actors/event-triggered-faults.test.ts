@@ -1,4 +1,5 @@
-// Tests faults that target events: their text form, their effect on a small system, and that a playground link replays them.
+// Tests fault steps, which are faults that target an event: their text form, their effect on a small system of actors,
+// and that a playground link replays them.
 
 import t from 'tap'
 import { supervisorOf } from '../../actors/supervisor.js'

@@ -11,7 +11,7 @@ import { isLong, skipUnlessLong } from '../long.js'
 const findingSeedsMax = 36
 const passingSeeds = isLong ? 1_000 : 3
 
-/** `work` names the actor and the fact that measure the example's progress. */
+/** `work` names the actor, and the field of its published facts, that measure the example's progress. */
 const examples = [
   { name: 'lock', broken: 'always: every write adds one', work: ['storage/counter', 'writes'] },
   { name: 'failover', broken: 'reads and writes are linearizable', work: ['ann/client', 'served'] },
@@ -65,7 +65,7 @@ t.test(`raft passes without faults, and raft-fixed passes ${passingSeeds} seeds`
   )
 })
 
-t.test('each example passes on worker threads without faults', { skip: skipUnlessLong }, async t => {
+t.test('the lock, failover and commit examples pass on worker threads without faults', { skip: skipUnlessLong }, async t => {
   for (const name of examples.flatMap(({ name }) => [name, `${name}-mended`])) {
     const { code, stdout } = await runNode([command, 'run', fileOf(name), '--for', '1s'])
     t.equal(code, 0, name, { stdout: stdout.slice(-2_000) })

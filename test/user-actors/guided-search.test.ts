@@ -16,7 +16,10 @@ import { actorsImport, writeSystemFile } from './fixture-run-user-files.js'
 const raft = loadSystem(await importCompiled(compile('examples/actors/raft-fixed.ts')))
 const timeout = 600_000
 
-/** The sender announces a number to two listeners before it saves it, or after. Only a crash within that turn tells them apart. */
+/**
+ * The sender announces a number to two listeners, and saves it first only if `savesFirst` is set. Only a crash within
+ * that turn tells the two variants apart.
+ */
 const announcer = (savesFirst: boolean): string => `${actorsImport}
   const listeners = ['b/listener', 'c/listener']
   const sender = {
@@ -119,7 +122,7 @@ t.test(
   }
 )
 
-t.test('JSON and JUnit list every seed beside a guided failure', { timeout }, async t => {
+t.test('when the guided search fails, the JSON output still lists every seed, and JUnit reports the failure', { timeout }, async t => {
   const file = writeSystemFile(announcer(false))
   const junit = join(dirname(file), 'junit.xml')
   const { code, stdout } = await sim(file, '--seeds', '220', '-o', 'json', '--junit', junit)

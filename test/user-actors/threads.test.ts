@@ -1,4 +1,4 @@
-// Tests that `kabuki run` applies each kind of fault on real threads, and exits with the verdict.
+// Tests that `kabuki run` applies faults on real threads, and exits with the verdict.
 
 import { spawn, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -59,44 +59,48 @@ function systemFile(name: string, handler = '', always = 'true'): string {
 
 const onlyLong = { skip: skipUnlessLong, timeout: 3 * timeout }
 
-t.test('each kind of fault has its effect, and none is mistaken for a rule violation', onlyLong, async t => {
-  const compiled = compile(systemFile('counter.js'))
-  const system = loadSystem(await importCompiled(compiled))
-  const rows: readonly (readonly [readonly Fault[], readonly RegExp[]])[] = [
-    [[{ action: 'kill', targets: ['a'], power: true, forMs: 150 }], [/is down: power lost/, /restarted/, /finds what it saved/]],
-    [[{ action: 'fail-disk', targets: ['a'], share: 1, forMs: 150 }], [/counter +is down: .*EIO/, /restarted/]],
-    [
+t.test(
+  'power loss, disk failure, duplication and a clock jump take effect, and none is mistaken for a rule violation',
+  onlyLong,
+  async t => {
+    const compiled = compile(systemFile('counter.js'))
+    const system = loadSystem(await importCompiled(compiled))
+    const rows: readonly (readonly [readonly Fault[], readonly RegExp[]])[] = [
+      [[{ action: 'kill', targets: ['a'], power: true, forMs: 150 }], [/is down: power lost/, /restarted/, /finds what it saved/]],
+      [[{ action: 'fail-disk', targets: ['a'], share: 1, forMs: 150 }], [/counter +is down: .*EIO/, /restarted/]],
       [
-        { action: 'duplicate', targets: ['a'], share: 1 },
-        { action: 'jump', targets: ['client'], byMs: 3_600_000 }
-      ],
-      [/hears it twice/, /an hour has passed/]
+        [
+          { action: 'duplicate', targets: ['a'], share: 1 },
+          { action: 'jump', targets: ['client'], byMs: 3_600_000 }
+        ],
+        [/hears it twice/, /an hour has passed/]
+      ]
     ]
-  ]
-  for (const [faults, effects] of rows) {
-    // Repeat the faults at growing intervals until all effects have been seen, because a thread may be slow to start.
-    const schedule = Array.from({ length: 7 }, (_, round) =>
-      faults.map(fault => ({ atUs: 200_000 * (2 ** (round + 1) - 1), deed: fault }))
-    ).flat()
-    const enough = new AbortController()
-    let unseen = effects
-    const { printEvent } = new RunEventPrinter(system.addresses, line => {
-      unseen = unseen.filter(effect => !effect.test(line))
-      if (unseen.length === 0) enough.abort()
-    })
-    const { verdict } = await runOnThreads({
-      system,
-      compiled,
-      rosterUrl: catalogUrl,
-      seed: 1,
-      schedule,
-      settleMs: 0,
-      signal: enough.signal,
-      onEvent: printEvent
-    })
-    t.strictSame([unseen, verdict.failure], [[], undefined], faults[0]?.action)
+    for (const [faults, effects] of rows) {
+      // Repeat the faults at growing intervals until all effects have been seen, because a thread may be slow to start.
+      const schedule = Array.from({ length: 7 }, (_, round) =>
+        faults.map(fault => ({ atUs: 200_000 * (2 ** (round + 1) - 1), deed: fault }))
+      ).flat()
+      const enough = new AbortController()
+      let unseen = effects
+      const { printEvent } = new RunEventPrinter(system.addresses, line => {
+        unseen = unseen.filter(effect => !effect.test(line))
+        if (unseen.length === 0) enough.abort()
+      })
+      const { verdict } = await runOnThreads({
+        system,
+        compiled,
+        rosterUrl: catalogUrl,
+        seed: 1,
+        schedule,
+        settleMs: 0,
+        signal: enough.signal,
+        onEvent: printEvent
+      })
+      t.strictSame([unseen, verdict.failure], [[], undefined], faults[0]?.action)
+    }
   }
-})
+)
 
 t.test('a regular expression that hangs is reported with its actor and message, in the simulator and on threads', onlyLong, async t => {
   const file = systemFile('backtracks.js', "/(a+)+b/.test('a'.repeat(99))")

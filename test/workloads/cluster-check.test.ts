@@ -382,7 +382,7 @@ const historyCases: readonly [name: string, changes: readonly Change[], broken: 
   ]
 ]
 
-t.test('each cluster invariant accepts valid histories and reports invalid ones', async t => {
+t.test('the cluster invariant checks accept valid histories and report invalid ones', async t => {
   for (const [name, changes, violates] of historyCases) {
     const violations = checkClusterInvariants(historyFromChanges(changes), facts).map(({ guarantee }) => guarantee)
     if (violates === undefined) t.strictSame(violations, [], name)

@@ -1,4 +1,5 @@
-// Loads a JS module that replaces a directory of manifests. It exports `steps`, and may export options that have no flag.
+// Loads a JS module that replaces a directory of manifests. The module must export `steps`, and may export the other
+// options in `exportNames`.
 
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'

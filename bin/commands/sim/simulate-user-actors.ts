@@ -1,4 +1,5 @@
-// `kabuki sim FILE` runs a user's system in the simulator, many seeds in parallel, and shrinks the first seed of each distinct failure.
+// `kabuki sim FILE` runs a user's system of actors in the simulator, with many seeds in parallel. It shrinks the first
+// seed of each distinct failure, up to `shrunkSeedsMax` seeds.
 
 import { availableParallelism } from 'node:os'
 import type { TestCase } from '../../../lib/junit/index.js'
@@ -21,7 +22,10 @@ import { type GuidedSearchReport, type SearchSession, searchSystem } from './use
 import { formatSystemSummary, replayCommandsOf, type SystemFailureReport, type SystemSearchResult } from './user-actors-summary.js'
 
 const seedsDefault = 1_000
-/** Guided runs get a larger shrink budget, because they are short and their steps are harder to remove. */
+/**
+ * Guided runs get a larger shrink budget, because they are short and their steps (faults that target specific events)
+ * are harder to remove.
+ */
 const guidedShrinkFactor = 20
 const seedMax = 2 ** 32 - 1
 

@@ -91,7 +91,7 @@ async function waitUntilReady({ pid }: ChildProcess, dataDir: string): Promise<R
 
 const readLogLines = (log: string, logOffset: number): string[] => fs.readFileSync(log).subarray(logOffset).toString().trimEnd().split('\n')
 
-/** Returns the child's own error message, which is the last thing that it logged. */
+/** Returns the last error message that the child logged. If there is none, returns a message with the last lines of the log. */
 function readFailureReason(log: string, logOffset: number, { signalCode }: ChildProcess): string {
   const lines = readLogLines(log, logOffset)
   const from = lines.findLastIndex(line => line.startsWith('kabuki: '))

@@ -1,8 +1,9 @@
 // Checks whether conditions hold now, by a deadline, for a period, or always. A condition that cannot be read does not
 // hold.
 //
-// `always` checks every change to the selected objects, including changes made while the API was unreachable.
-// Components and all other conditions are polled every `pollIntervalMs`, so shorter states can be missed.
+// For a condition on API objects, `always` checks every change. This includes changes made while the API was
+// unreachable, unless the watch cannot be resumed and the objects must be listed again. All other checks poll every
+// `pollIntervalMs`, so they can miss shorter states.
 
 import { type ApiResult, isExpired } from '../../kubernetes/client/index.js'
 import { objectKey } from '../../kubernetes/object/index.js'

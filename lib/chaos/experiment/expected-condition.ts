@@ -118,7 +118,10 @@ function pathTests(fields: ConfigReader, key: string, shouldMatch: boolean): Ite
   })
 }
 
-/** Builds a test of the value at a path. Null matches a missing field. So do 0 and false, because the API omits most zero values. */
+/**
+ * Builds a test of the value at a path. Null matches a missing field. So do 0, false and the empty string, because the
+ * API omits most zero values.
+ */
 function valueTest(name: string, path: JsonPath, value: unknown, shouldMatch: boolean): ItemTest {
   return {
     text: `${name}${shouldMatch ? '=' : '!='}${value}`,

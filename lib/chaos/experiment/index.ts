@@ -1,4 +1,5 @@
-// Chaos experiments that are written in a file: the parser, the runner for both hosts, and the report. This folder does no I/O.
+// Chaos experiments that are written in a file: the parser, the runner for both threads and the simulator, and the
+// report. This folder does no I/O.
 
 export { rejectHostAccess, rejectUnsimulatedOptions } from './cluster-field-parser.js'
 export type { ApiCall, ExperimentHost, PendingResult, RunningCommand } from './cluster-interface.js'

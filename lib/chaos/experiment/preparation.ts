@@ -76,8 +76,8 @@ function* checkTargets(host: ExperimentHost, steps: readonly ActionStep[], isPod
 }
 
 /**
- * Throws the `FaultError` that injecting the fault now would cause. An action that heals pods is skipped, because it is
- * validated against the active faults, and there are none yet.
+ * Throws the `FaultError` that injecting the fault now would cause. A healing action is skipped if it has no targets,
+ * or if it targets pods. Its pod targets are validated against the active faults, and there are none yet.
  */
 function dryRunFault(fault: Fault, topology: FaultTopology): void {
   const kind = faultKindOf(fault)

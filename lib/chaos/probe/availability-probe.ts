@@ -15,7 +15,10 @@ export interface Probe {
   readonly protocol?: 'tcp'
   readonly command?: readonly string[]
   readonly container?: string
-  /** The client's node. By default, `chooseCallerNode` picks one for each call. */
+  /**
+   * The client's node. By default, `chooseCallerNode` picks one for each call to a Service, and a command may run in a
+   * matching pod on any node.
+   */
   readonly node?: string
   /** The only HTTP statuses that count as a success. */
   readonly statuses?: readonly number[]

@@ -50,7 +50,10 @@ function serversOf(service: Service, pod: Pod, port: number | undefined): Contai
   return targets.length === 0 ? [servingContainerOf(pod, undefined)] : targets.map(target => servingContainerOf(pod, target))
 }
 
-/** Returns the non-terminating pods that the Services select. If `port` is omitted, the client may call any port of the Services. */
+/**
+ * Returns up to `backendsMax` of the non-terminating pods that the Services select. If `port` is omitted, the client
+ * may call any port of the Services.
+ */
 export function backendsOf(services: readonly Service[], pods: readonly Pod[], hasRealPods: boolean, port?: number): Backend[] {
   const selected = pods.filter(pod => pod.metadata.deletionTimestamp === undefined && services.some(service => selects(service, pod)))
   return selected.slice(0, backendsMax).map(pod => {

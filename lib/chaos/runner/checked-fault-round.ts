@@ -124,7 +124,10 @@ export class ChaosRound {
     }
   }
 
-  /** Removes the finalizers from all ConfigMaps. Returns true if there were none to remove. */
+  /**
+   * Removes the finalizers from the ConfigMaps in the round's namespace. Returns true only if the list succeeded and
+   * showed no finalizers.
+   */
   async #removeFinalizers(): Promise<boolean> {
     const { namespace } = this.#options
     const list = await this.#request('GET', resourcePath(resources.configMaps, { namespace }))

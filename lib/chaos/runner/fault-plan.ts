@@ -81,8 +81,8 @@ const activeMax = 3
 const restartGraceMs = 1_000 // A killed target is not targeted again for this long.
 const durationRangeMs = { min: 200, max: 6_000 }
 /**
- * Long faults outlast the node grace period plus the pod toleration of a cluster that the run starts itself, which
- * causes evictions. They can also outlast a lease, which causes a leader change.
+ * In the temporary cluster of a chaos run, a long fault outlasts the node grace period plus the pods' toleration, and
+ * so causes evictions. It can also outlast a leader's lease, which causes a leader change.
  */
 const longDurationRangeMs = { min: 11_000, max: 24_000 }
 const longFaultProbability = 0.2

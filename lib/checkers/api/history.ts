@@ -75,7 +75,10 @@ export interface ApiInvocation {
 export interface ApiOperation extends ApiInvocation {
   readonly id: number
   readonly invokedUs: number
-  /** This is Infinity if the operation has not returned, in which case it may take effect at any later time. */
+  /**
+   * This is Infinity if the operation has not returned or its failure is indeterminate. The operation may then take
+   * effect at any later time.
+   */
   returnedUs: number
   /** This is undefined if the client stopped before the response arrived. */
   outcome: ApiOutcome | undefined

@@ -17,7 +17,10 @@ export interface PriorObservations {
   readonly newestByClient: RevisionObservation | undefined
   /** The newest revision seen of the requested object. */
   readonly newestOfKey: RevisionObservation | undefined
-  /** Set if a client had already seen the deletion of the UID that this operation returned. */
+  /**
+   * Set if the response to a delete request had already reported that the object this operation returned was gone.
+   * Objects are matched by UID, and watch events do not count.
+   */
   readonly deletion: RevisionObservation | undefined
 }
 

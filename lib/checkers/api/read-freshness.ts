@@ -15,7 +15,8 @@ export function checkReads(history: ApiHistory, reference: VersionIndex, violati
     if (outcome === undefined) return
     const isRead = verb === 'get' || verb === 'list'
     if (outcome.kind === 'failed') {
-      // A 404 counts as a read of the object's absence, whatever the verb, so it must be as fresh as any other read.
+      // A 404 response to a get, update, patch or delete counts as a read of the object's absence, so it must be as
+      // fresh as any other read.
       if (outcome.code !== 404 || verb === 'create' || verb === 'list') return
       if (version === '') checkAbsent(operation, prior.newestOfKey, reference, violations)
       else if (version !== '0') checkAbsentSince(operation, Number(version), reference, violations)

@@ -126,8 +126,11 @@ function summarizeObject(resource: string, object: ApiObject): ApiState {
 }
 
 /**
- * Digests the fields that metadata.generation tracks, following upstream's PrepareForUpdate strategies. Deployments also track annotations,
- * except those written with the status, where the controller keeps the revision. Binding a pod does not count.
+ * Digests the fields that metadata.generation tracks, following upstream's PrepareForUpdate strategies. Binding a pod
+ * does not count.
+ *
+ * A Deployment's annotations are digested separately, in `besides`. They increase the generation unless they are
+ * written with the status, which is how the controller records the revision.
  */
 function digestDesiredState(resource: string, object: ApiObject): string {
   if (object.metadata.generation === undefined) return ''

@@ -213,7 +213,10 @@ class OperationChecker {
     return violation(guarantee, lines.join('\n'))
   }
 
-  /** Returns the last change up to `until` that affects the user, one of its roles, or whether auth is enabled. */
+  /**
+   * Returns the last change up to `until` that affects the user or one of its roles. If there is no user, it returns
+   * the last change that enabled or disabled auth.
+   */
   #causeOf(
     operation: AuthOperation,
     name: string | undefined,

@@ -1,6 +1,7 @@
-// Shrinks an auth history to a small part that still violates the same guarantee. Changes to users and roles that the violation does not
-// involve are dropped, which makes the history `partial`. All other changes stay, because the responses that they explain would otherwise
-// look wrong. Any query may be dropped.
+// Shrinks an auth history to a small part that still violates the same guarantee. Changes to users and roles that the
+// violation does not involve are dropped, which makes the history `partial`. The other changes up to the violation
+// stay, because the responses that they explain would otherwise look wrong. Any other operation may be dropped, unless
+// the violation cites it.
 
 import { minimizeSubset } from '../minimize-failing-history.js'
 import { checkAuth } from './check-auth.js'
@@ -32,7 +33,10 @@ export function shrinkAuth(
   return keepOnly(minimizeSubset(base.operations.filter(isDroppable), retained => stillViolates(keepOnly(retained))))
 }
 
-/** Drops all changes except those to the users in the violation, to any role that they ever had, and to whether auth is enabled. */
+/**
+ * Keeps only the changes that enable or disable auth, or that affect root, a user in the violation, or a role that one
+ * of these users ever had. Operations other than changes all stay.
+ */
 function keepRelatedChanges(history: AuthHistory, invoked: readonly AuthOperation[], inExcerpt: readonly AuthOperation[]): AuthHistory {
   const users = new Set(['root'])
   const roles = new Set<string>()

@@ -1,6 +1,6 @@
-// Lays out a history as a timeline, with a lane for each client and watch, and a bar from each invocation to its return. Times are spaced
-// by order rather than duration, because order is what matters and a nanosecond must stay visible. For a huge history, only the items
-// nearest to the violation are kept.
+// Lays out a history as a timeline, with a lane for each client and watch, and a bar from each invocation to its
+// return. Times are spaced by order rather than duration, because order is what matters and even the shortest interval
+// must stay visible. For a huge history, only the items nearest to the violation are kept.
 
 import type { ApiHistory } from '../api/history.js'
 import { apiTimelineItems } from '../api/timeline.js'

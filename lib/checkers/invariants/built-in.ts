@@ -13,7 +13,7 @@ export const builtInInvariants: Invariants = {
     checkEachObject(snapshot, object => {
       const { deletionTimestamp, finalizers = [] } = object.metadata
       if (deletionTimestamp === undefined) return undefined
-      // The list may be empty for a namespace, which has its own finalizer in its spec and waits for its contents to be deleted.
+      // `finalizers` may be empty for a namespace, which has its own finalizer in its spec and waits for its contents to be deleted.
       return `${describeObject(object)} still exists${finalizers.length === 0 ? '' : `: it waits for ${finalizers.join(', ')}`}`
     }),
   'what has lost all its owners goes': snapshot =>

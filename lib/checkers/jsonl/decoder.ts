@@ -40,7 +40,8 @@ export class HistoryDecoder {
   readonly #operations: StoreOperation[] = []
   readonly #registers: RegisterOperation[] = []
   readonly #watches = new Map<number, OpenWatch>()
-  readonly #internedStrings = new Map<string, string>() // Holds one copy of each name, however many lines repeat it.
+  /** Holds one copy of each client name, server name and register key, however many lines repeat it. */
+  readonly #internedStrings = new Map<string, string>()
   #kind: DecodedHistory['kind'] | undefined
   #api: ApiHistoryDecoder | undefined
   #leases: LeaseHistoryDecoder | undefined

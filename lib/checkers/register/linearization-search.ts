@@ -132,7 +132,8 @@ class RegisterSearch {
     const candidates: Candidate[] = []
     for (const source of sorted) {
       const isDefinite = source.outcome !== 'unknown'
-      // An indeterminate write can be dropped if no operation read or expected its value.
+      // An indeterminate write can be dropped if no operation read or expected its value, unless a compare-and-swap
+      // found an unexpected value, which any write may explain.
       if (!isDefinite && !this.#hasFailedCas && !neededValues.has(source.value)) continue
       const list = isDefinite ? this.#definite : this.#indefinite
       const name = `${source.kind} ${this.#valueId(source.value)} ${this.#valueId(source.expected)}`

@@ -23,7 +23,10 @@ export interface StoreCheckInput {
   readonly coversAllKeys: (watch: WatchRecord) => boolean
   /** Only revisions below this one may be compacted. It is Infinity if the store compacts automatically. */
   readonly compactedMax: number
-  /** The history ends without faults, so every open watch must have seen everything. */
+  /**
+   * Whether the history ends with a period without faults, so that every open watch on all keys must have reached the
+   * last revision.
+   */
   readonly isSettled: boolean
 }
 

@@ -84,7 +84,7 @@ class Replay {
   readonly #claims = new Map<number, TxnOperation>()
   readonly #observedPuts = new ObservedPuts()
   readonly #reads = new Map<number, StoreOperation[]>()
-  readonly #lost: TxnOperation[] = [] // The transactions that got no response, and so may have taken effect.
+  readonly #lost: TxnOperation[] = [] // The transactions that got no response or failed indefinitely, and so may have taken effect.
   readonly #rejected: TxnOperation[] = []
   readonly #choices: ChoiceStack
   #conflictScope: ConflictScope

@@ -173,7 +173,8 @@ export class KeyFactsTable {
       this.#addFact(key, { revision: createRevision, create: createRevision, mod: createRevision, version: 1, isComplete: false })
       this.#addPut(key, createRevision)
     }
-    // This fact precedes the write that created the key, so the replay has not yet reached the point where it matters.
+    // The key was absent just before its creation. The fact is not marked complete, because the replay verifies it only
+    // at the next revision.
     if (!facts.isReplaceable) this.#addFact(key, { revision: createRevision - 1, create: 0, mod: 0, version: 0, isComplete: false })
   }
 

@@ -1,5 +1,5 @@
-// Checks revisions against real time. A response's revision places its operation in the store's order, so no search is needed: that order
-// must only never contradict real time.
+// Checks revisions against real time. A response's revision places its operation in the store's order, so no search is
+// needed. It is enough to check that this order never contradicts real time.
 
 import { addToMultimap } from '../../runtime/std/index.js'
 import { describeOperation, describeWatch, formatTimeUs } from '../format-store-operations.js'

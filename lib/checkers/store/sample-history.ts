@@ -96,7 +96,7 @@ function generateTxn(roll: number, key: string, name: string, model: StoreModel)
   const deletion: StoreOp = { type: 'delete', key, prevKv: true }
   if (roll < 0.5) return { compares: [], success: [deletion], failure: [] }
   if (roll < 0.9) return { compares: [], success: [put], failure: [] }
-  // Half of the conditional writes compare against the current revision, and so succeed.
+  // Half of the conditional writes compare against the key's current `modRevision`, and so succeed.
   const operand = roll < 0.95 ? (model.at(key, model.revision)?.modRevision ?? 0) : 1
   return { compares: [{ key, target: 'mod', result: 'equal', operand }], success: [put], failure: [{ type: 'range', key }] }
 }

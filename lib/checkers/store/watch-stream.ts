@@ -1,5 +1,6 @@
-// Checks the properties of a watch stream that do not depend on the store's contents: filtered, ordered, unique, atomic, bookmarkable, no
-// events before the start revision, and no self-contradictory events.
+// Checks the properties of a watch stream that do not depend on the store's contents. Events must be in the watched
+// range, ordered, unique and self-consistent. A revision must not be split across batches. No event may precede the
+// start revision, or belong to a revision that an earlier batch reported as complete.
 
 import type { StoreEvent } from '../../store/storage/index.js'
 import { describeEvents, describeWatch, formatTimeUs } from '../format-store-operations.js'

@@ -1,5 +1,6 @@
-// Writes a backup of a running or stopped cluster's store. The backup contains every write that was acknowledged before it began. The file
-// gets its final name only after it has been read back and its checksums have been verified.
+// Writes a backup of a running or stopped cluster's store. Unless `acceptLoss` is set, the backup contains every write
+// that was acknowledged before it began. A running cluster's snapshot is verified as it arrives. The file gets its
+// final name only after it has been fully written and synced.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'

@@ -25,7 +25,7 @@ export interface FollowingProgram {
   isPaused: boolean
 }
 
-/** A process that does not respond within this time counts as busy. Later polls keep waiting for the same response. */
+/** A process that does not respond within this time counts as busy. Later polls also report `busy` until the response arrives. */
 const responseTimeoutMs = 250
 
 export class ClockFollower {

@@ -30,9 +30,9 @@ export interface SkipParams {
   readonly forMs?: number
   /** The `steps` of the previous reply, if this call continues that one. */
   readonly steps?: number
-  /** The users of the programs that must follow. The call returns as soon as one does not. */
+  /** The API user names of the programs that must follow the clock. The call returns as soon as one of them does not. */
   readonly users?: readonly string[]
-  /** If set, the call returns after the first API request that is not background traffic, such as a Lease renewal. */
+  /** If set, the call returns after the first API request that is not routine. Lease renewals, for example, are routine. */
   readonly untilRequest?: boolean
 }
 
@@ -58,7 +58,7 @@ export class ClockFollowers {
   readonly #followers = new Set<ClockFollower>()
   #queueTail: Promise<unknown> = Promise.resolve()
   #requests = 0
-  /** When the last request arrived, on the cluster's clock. */
+  /** The cluster time of the last request that was not routine, or of the last new follower's connection. */
   #requestedAtMs = 0
   #retriesSinceMs: number | undefined
   #delayMs: number | undefined
@@ -155,7 +155,10 @@ export class ClockFollowers {
     await Promise.all(behind.map(follower => follower.catchUp(this.#aheadMs, false)))
   }
 
-  /** Resolves to false if `shouldStop` ended the wait. It never returns while a program's clock lags behind the cluster's. */
+  /**
+   * Waits until everything is idle. Resolves to false if `shouldStop` ended the wait. It never resolves while the clock
+   * of an unpaused program lags behind the cluster's.
+   */
   async #untilIdle(shouldStop: () => boolean): Promise<boolean> {
     for (const startedMs = performance.now(); ; ) {
       const busy = await this.#findBusy()

@@ -1,6 +1,8 @@
-// Performs one step of `kabuki node remove` for a real node. The command repeats it, so it can show progress and be interrupted.
+// Performs one drain attempt of `kabuki node remove` for an external node. The command repeats the attempt, so it can
+// show progress and be interrupted.
 //
-// Unless the removal is forced, pods are only evicted, and the Node is deleted only after its kubelet reports that they have stopped.
+// Unless the removal is forced, pods are only evicted, and the Node is deleted only after its kubelet reports that they
+// have stopped.
 
 import type { Pod } from '../../kubernetes/kinds/index.js'
 import { controllerOf, evictionOf, isDrained } from '../../kubernetes/object/index.js'
@@ -20,7 +22,7 @@ export interface DrainParams {
 export interface DrainResult {
   /** The pods that remain, each with the reason. An empty list means that the Node has been deleted. */
   readonly left: readonly { readonly pod: string; readonly why: string }[]
-  /** The number of pods that this step evicted. */
+  /** The number of pods that this attempt evicted. */
   readonly evicted: number
   readonly podCidr?: string
 }

@@ -43,7 +43,7 @@ export async function listMachineRoutes(
   if (machine !== undefined) return { machines, lines: [...new Set(machines.flatMap(({ commands }) => commands))] }
   const block = (where: string, commands: readonly string[]): string[] =>
     commands.length === 0 ? [] : [`# on ${where}, as root:`, ...commands]
-  // A real node may share its machine with a kabuki.
+  // An external node may run on the same machine as a kabuki process.
   const distinct = machines.filter((entry, at) => machines.findIndex(({ address }) => address === entry.address) === at)
   const hidden = selected.length - machines.length
   const lines = [

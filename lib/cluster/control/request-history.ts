@@ -1,6 +1,7 @@
 // Records the requests that the API servers have served. It lives in the main thread, where faults cannot reach it.
 //
-// A read returns complete results or fails. Writes and reads have separate limits, so a polling client cannot push out writes.
+// Querying the history either returns all matching entries or fails. Write requests and read requests have separate
+// limits, so a polling client cannot push out the writes.
 
 import type { HistoryEntry, HistoryProtocol, OpenRequest, RecordedRequest, ServerProtocol } from '../../kubernetes/apiserver/index.js'
 import type { Actor, Ref } from '../../runtime/actor/index.js'

@@ -1,7 +1,7 @@
 // Restores the store to a saved baseline between tests. The baseline is kept as unparsed bytes.
 //
-// Watchers see ordinary updates and deletions. Writes that were already in flight are undone too. Events and the Leases
-// of components are left alone.
+// Watchers see ordinary updates and deletions. Writes that were already in flight are undone too. Events and Leases
+// that are in the baseline are not restored, but newer ones are deleted.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Ref } from '../../runtime/actor/index.js'
@@ -162,7 +162,7 @@ async function restoreBaseline(cluster: ResettableCluster, baseline: ResetBaseli
   return ops.length > 0
 }
 
-/** Resolves when all components have received the changes and their resulting writes are stored. */
+/** Resolves when all components have received the changes and their resulting writes are stored, or after `idleTimeoutMs`. */
 async function waitUntilIdle({ runtime }: ResettableCluster): Promise<void> {
   for (const untilMs = performance.now() + idleTimeoutMs; performance.now() < untilMs; await sleep(shortWaitMs)) {
     const { isMoving, waits } = await confirmActivity(runtime.where)

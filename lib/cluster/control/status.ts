@@ -86,7 +86,7 @@ function actorsOf({ runtime, topology, loadedFaults }: StatusSource, threads: re
   const lines = new Map<string, ActorLine>()
   for (const thread of threads) {
     for (const actor of thread.actors) {
-      // An address with a colon is a port of an actor, so it is not listed separately.
+      // An address with a colon belongs to an actor's I/O port, which is not listed separately.
       if (actor.address.includes(':') || runtime.where.isSilent(actor.address)) continue
       lines.set(actor.address, {
         ...(runtime.facts.of(actor.address) ?? actor.facts),

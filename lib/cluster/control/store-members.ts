@@ -117,7 +117,7 @@ async function askLeader<V>(cluster: ClusterActors, ask: (to: MemberRef, leftMs:
 export const runningStoreMembers = ({ runtime }: ClusterActors): string[] =>
   storeAddresses.filter(address => runtime.threadOf(address) !== undefined)
 
-/** This list is built once, because a starting cluster scans it at every step. */
+/** This list is built once, because a starting cluster scans it at every readiness check. */
 const storeAddresses = Array.from({ length: machinesMax }, (_, at) => `control-${at}/store`)
 
 /** Returns all addresses that were ever used. The store rejects a new member that has the address of a removed one. */

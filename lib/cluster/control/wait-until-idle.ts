@@ -9,7 +9,7 @@
 // quiet period at once. Only running programs and actors' timers, which produce no notification, are polled.
 //
 // Real containers do not follow the cluster's clock, and advancing it would use up their probes and grace periods. With
-// them, delays are not skipped.
+// them, a delay that could be skipped only by advancing the clock passes in real time.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RecordedRequest, ServerProtocol } from '../../kubernetes/apiserver/index.js'

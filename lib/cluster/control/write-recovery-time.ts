@@ -20,7 +20,7 @@ export interface FirstWrite {
   readonly action: ActionRecord
   /** Whether the fault affects a component that every write passes through. */
   readonly isAffected: boolean
-  /** The trace time at which the API acknowledged the write. */
+  /** The time at which the API acknowledged the write, on the clock that trace records use. */
   atUs?: number
   /** Why the latest attempt has not succeeded. */
   failure?: string

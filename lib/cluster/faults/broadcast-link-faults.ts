@@ -22,7 +22,10 @@ export async function setLinks(
   await Promise.all([publishMachineAddresses(cluster, externalNodes), cluster.runtime.setFaults(networkFaultsOf(links))])
 }
 
-/** Tells all threads which machines the addresses of API servers and real nodes belong to. No link fault reaches them until then. */
+/**
+ * Sends all threads the machine that each address of an API server or external node belongs to. Link faults do not
+ * affect those addresses until then.
+ */
 export async function publishMachineAddresses({ runtime, topology }: ClusterActors, externalNodes: readonly Node[]): Promise<void> {
   const apiservers = topology.machines.flatMap(({ children }) => children).filter(({ actor }) => actor === 'apiserver')
   const servers = apiservers.flatMap(({ address, args }) => {

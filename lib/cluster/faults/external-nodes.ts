@@ -35,8 +35,8 @@ export class ExternalNodes {
   }
 
   /**
-   * Remembers and returns the external nodes at either end of the given links. Pass every link that has a fault, in the
-   * form `from>to`.
+   * Remembers and returns the external nodes at either end of the given links, except those that another kabuki process
+   * runs. Pass every link that has a fault, in the form `from>to`.
    */
   markAffected(links: readonly string[]): readonly Node[] {
     const ends = new Set(this.#nodes.size === 0 ? [] : links.flatMap(link => link.split('>')))

@@ -1,4 +1,5 @@
-// Finds the topology of a cluster on threads. The main thread knows machines and components; only pods and labels need the API.
+// Finds the topology of a cluster on threads. The main thread knows the machines and components. Pods, zone labels and
+// external nodes are read from the API.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ControllerManagerProtocol, SupervisorProtocol } from '../../../actors/catalog.js'

@@ -9,8 +9,8 @@ import { machineOf } from '../../runtime/actor/index.js'
 const states = { running: 'Running', paused: 'Paused', down: 'Down', held: 'HeldDown', 'given up': 'Down' } as const
 
 /**
- * Converts actor statuses to API objects, omitting on-demand actors that have never started. `startId` distinguishes
- * this start of the cluster from earlier ones.
+ * Converts actor statuses to API objects. It omits `client` actors, removed store members, and on-demand actors that
+ * are not running. `startId` distinguishes this start of the cluster from earlier ones.
  */
 export const actorObjects = (lines: readonly ActorLine[], startId: string): KabukiObject[] =>
   lines

@@ -33,7 +33,7 @@ export interface SharedSettings {
 
 export interface ClusterMember {
   readonly number: number
-  /** The ID of its data directory. */
+  /** The ID of the member's data directory. */
   readonly id: string
   readonly host: string
   /** The advertised address. It is absent if the member serves only its own machine. */

@@ -91,7 +91,7 @@ export class Membership {
   }
 
   /**
-   * An ID for this member's holder identities in Leases, or undefined if the cluster has one member.
+   * An ID for this member's holder identities in Leases, or undefined if the cluster's keys were never exported.
    *
    * It depends only on the machine and the data directory, which only one process can use at a time. A process that
    * restarts after a crash therefore does not wait for its own Leases to expire.

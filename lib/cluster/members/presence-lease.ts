@@ -1,5 +1,6 @@
-// Records which process runs as a member. The key has an etcd lease, so it expires a few seconds after the process exits. On the same
-// machine a dead process is detected directly, so a restart after a crash does not wait.
+// Identifies the process that runs as a member. This record is stored in etcd with a lease, so it expires a few seconds
+// after the process exits. On the same machine a dead process is detected directly, so a restart after a crash does not
+// wait.
 
 import * as fs from 'node:fs'
 import { hostname } from 'node:os'

@@ -11,7 +11,10 @@ import { joinSockets, loopback, resetSocket } from '../../io/network/index.js'
 
 const connectionsMax = 4096 // This limit applies to each port.
 const pollMs = 50
-/** Reading the table takes milliseconds. So it is read when the number of sockets changes, and otherwise this often. */
+/**
+ * Reading the host's socket table takes milliseconds. So it is read when the number of sockets changes, and otherwise
+ * at this interval.
+ */
 const rereadMs = 1000
 const chunkBytes = 512
 

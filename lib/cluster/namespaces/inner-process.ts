@@ -13,7 +13,7 @@ import type { Listener } from '../../io/sockets/index.js'
 /** A request from the outer process for a socket that is connected to a listener in the cluster. */
 export interface SocketRequest extends Listener {
   readonly id: number
-  /** Asks for a TCP server on that address instead. */
+  /** If set, the request is for a TCP server that listens on the address, instead of a connected socket. */
   readonly listens?: true
   /** The address of a client of the advertised API. */
   readonly client?: string
@@ -22,7 +22,7 @@ export interface SocketRequest extends Listener {
 export type InnerMessage =
   /** This message carries the handle of the server on which the relay accepts requests. */
   | { readonly type: 'relay'; readonly token: string }
-  /** This message carries the socket's handle, unless nothing listens at the requested address. */
+  /** This message carries the socket's handle, unless the socket could not be connected or bound. */
   | { readonly type: 'socket'; readonly id: number }
   | { readonly type: 'ready'; readonly kubeconfig: string }
 

@@ -8,7 +8,10 @@ import { type FactsLookup, type StartupFailure, StartupFailureDetector } from '.
 interface WaitOptions {
   readonly board: Runtime['facts']
   readonly machines: readonly MachineSpec[]
-  /** The store members that have data on disk. In contrast, `stores` returns the members that are running. */
+  /**
+   * The store members that have ever saved data, even if their files are gone. In contrast, `stores` returns the
+   * members that are running.
+   */
   readonly knownMembers: readonly string[]
   readonly stores: () => readonly string[]
   readonly onProgress: (step: string) => void

@@ -4,8 +4,8 @@
 // its call returns, so the writer sees disk errors and a process exit loses nothing. After `sync`, changes also survive
 // a power loss.
 //
-// The real files belong to the user who runs kabuki, and never get a setuid bit. Each subclass decides where to store
-// the owners and modes that containers see.
+// Each subclass decides where to store the owners and modes that containers see. Except in `SharedTree`, the real files
+// belong to the user who runs kabuki, and never get a setuid bit.
 
 import * as fs from 'node:fs'
 import { isLinkForbidden } from './confined-links.js'
@@ -70,8 +70,8 @@ export abstract class HostTree extends FileTree {
   // Directory entries
 
   /**
-   * Creates an in-memory node on disk, without its children. If the node is already a file in this tree, this creates a
-   * hard link. It never replaces an existing entry.
+   * Copies an inode from another tree to disk, without its children. If the inode is already a file on the host, this
+   * creates a hard link. It never replaces an existing entry.
    */
   override enter<N extends Inode>(directory: DirectoryNode, name: string, node: N): N {
     const parent = directory as HostDirectory

@@ -132,8 +132,8 @@ export class FileTree {
   }
 
   /**
-   * Adds a directory entry, replacing any with the same name. Callers must continue with the returned node, which may
-   * differ from the one they passed.
+   * Adds a directory entry, replacing any with the same name. Callers must continue with the returned inode, because a
+   * subclass may return a different one.
    */
   enter<N extends Inode>(directory: DirectoryNode, name: string, node: N): N {
     const old = directory.entries.get(name)

@@ -54,7 +54,7 @@ export class Mount {
   readonly id = ++lastMountId // IDs increase in the order of creation.
   readonly filesystem: Filesystem
   readonly node: Inode // The inode at the root of this mount.
-  readonly path: string // The node's path in its filesystem, or '' for the whole filesystem.
+  readonly path: string // The path of this mount's root inode in its filesystem, or '' for the whole filesystem.
   isReadOnly: boolean
   #mountPoint: MountLocation | undefined // This is undefined for a root mount.
   readonly #children = new Map<Inode, Mount>()

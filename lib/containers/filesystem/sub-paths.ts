@@ -50,7 +50,10 @@ function mountInEmptyRoot(volume: Mount): Mount {
 
 type SubPath = Parameters<ShellProtocol['provideSubPath']>[0]
 
-/** Creates the `subPath` if it is missing, for the shell port. Returns false if it points outside the volume. */
+/**
+ * Handles the shell's `provideSubPath` request by creating the `subPath` if it is missing. Returns false if it points
+ * outside the volume.
+ */
 export async function prepareSubPath(volumes: ShellVolumes, { volume, base, subPath }: SubPath): Promise<boolean> {
   const mount = await volumes.set(volume)
   if (await escapesVolume(mount, base, subPath)) return false

@@ -1,4 +1,5 @@
-// Defines images that run a host program, the limits on pods that use them, and the protocol of the port that runs them.
+// Defines images that run a host program, the limits on pods that use these images, and the protocol of the I/O port
+// that runs the programs.
 
 export { argvOfProgram, checkProgramPermissions, type ProgramImage } from './host-program-image.js'
 export { portVariables, programPorts } from './port-variables.js'

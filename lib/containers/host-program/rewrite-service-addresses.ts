@@ -15,7 +15,7 @@ const loopback = '127.0.0.1'
 const urlPattern = /\b([a-z][a-z\d+.-]*:\/\/(?:[^/@\s]*@)?)([a-z\d][a-z\d.-]*)(?::(\d{1,5}))?(?![\w.:@-])/g
 const addressAndPort = /(?<![\w.])(\d+\.\d+\.\d+\.\d+|\[[\da-f:]+\]):(\d{1,5})(?!\d)/g
 const clusterName = /^(?!localhost$)[a-z][a-z\d-]*$|\.svc(\.cluster\.local\.?)?$/
-/** TLS URLs are not rewritten, because the server's certificate would not match 127.0.0.1. */
+/** Host names in TLS URLs are not rewritten, because the server's certificate would not match 127.0.0.1. */
 const tlsSchemePattern = /^(https|wss|rediss|amqps|grpcs):/
 const httpPort = 80
 

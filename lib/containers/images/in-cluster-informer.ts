@@ -24,7 +24,7 @@ interface MetaList {
   readonly items?: readonly { readonly metadata: InformerMetadata }[]
 }
 
-/** Lists can be long, so they request only metadata. */
+/** Lists can be long, so the informer requests only the objects' metadata. */
 const metadataOnly = { accept: 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1' }
 const retryMs = 2_000
 const debounceMs = 200 // Changes tend to arrive in bursts.

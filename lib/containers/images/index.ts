@@ -1,4 +1,4 @@
-// Lists the stand-in images, which are small programs that imitate real images. Each has its own file and one entry in `images`.
+// Lists the stand-in images, which are small programs that imitate real images. Each has one entry in `images`.
 
 import type { PullResult } from '../../kubernetes/kubelet/index.js'
 import { formatImage, invalidImageNameMessage, parseImage, standInDigest } from '../registry/index.js'
@@ -98,8 +98,9 @@ const byRepository = new Map(images.flatMap(image => image.repositories.map(name
 export const programScheme = 'program://'
 
 /**
- * Returns the result of pulling an image. Every tag is accepted except those in `missing-tags.ts`, and a malformed name
- * is rejected.
+ * Returns the result of pulling an image. The pull fails for a malformed name, for a tag in `missing-tags.ts`, and for
+ * a host program that was added only under another tag. An unknown image is rejected or simulated, depending on
+ * `unknown`.
  */
 export function resolveImage(text: string, modules: readonly ModuleImage[], unknown: 'refuse' | 'simulate'): PullResult {
   const reference = parseImage(text)

@@ -1,4 +1,5 @@
-// Stand-ins for images that only provide a shell and its commands. They run in the shell port, so nothing is executed on the host.
+// Stand-ins for images that only provide a shell and its commands. They run in kabuki's emulated shell, so no program
+// of the host is executed.
 
 import { osRelease } from './os-release.js'
 import type { Image, Program } from './stand-in-program-interface.js'
@@ -45,5 +46,5 @@ export const dnsutils = shellImage(
   ['registry.k8s.io/jessie-dnsutils', 'registry.k8s.io/glibc-dns-testing', 'registry.k8s.io/dnsutils', 'docker.io/tutum/dnsutils'],
   ['sleep', 'infinity']
 )
-/** Storage driver tests run a shell in this image. The plugin itself is omitted, because the kubelets do not accept one. */
+/** Storage driver tests run a shell in this image. The stand-in does not implement the CSI plugin itself. */
 export const hostpathplugin = shellImage(['registry.k8s.io/sig-storage/hostpathplugin'], [], ['/hostpathplugin'])

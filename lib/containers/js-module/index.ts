@@ -1,3 +1,3 @@
-// Exports the protocol of the port that runs a JS module as a container.
+// Exports the protocol of the I/O port that runs a JS module as a container.
 
 export * from './protocol.js'

@@ -18,7 +18,10 @@ import type { PortKind } from '../../runtime/actor/index.js'
 export const modulePort: PortKind<ModuleProtocol> = { name: 'module' }
 
 export interface ModuleProtocol {
-  /** Imports the module and calls it. Rejects with `invalid` if it cannot be imported or does not export a function. */
+  /**
+   * Imports the module and calls its default export. Rejects with `invalid` if the import fails, or if the module
+   * neither exports a function nor opens a server on the pod's address while it loads.
+   */
   run(run: ModuleRun): void
   /** Aborts the module's signal, with the name as the reason. */
   signal(signal: { readonly name: string }): void
@@ -39,11 +42,11 @@ export interface ModuleRun {
   readonly pod: PodIdentity
 }
 
-/** The one-way messages that the port sends to its owner. */
+/** The one-way messages that `modulePort` sends to the actor that owns it. */
 export interface ModuleOwner {
   moduleOutput(output: { readonly stream: 'stdout' | 'stderr'; readonly text: string }): void
   /** Reports that the module's function has finished. This is the last message. */
   moduleExit(exit: { readonly code: number; readonly detail?: string }): void
-  /** Reports the host address of a listener, if it differs from the requested port. */
+  /** Reports the host address of a listener that could not be bound where the module requested. `from` is the requested port. */
   modulePortMoved(moved: { readonly from: number; readonly to: SocketAddress }): void
 }

@@ -1,5 +1,5 @@
-// Defines a port that opens connections from network namespaces that are set up like those of real pods, so the kernel
-// treats their packets the same way.
+// Defines an I/O port that opens connections from separate network namespaces. They are set up like those of real pods,
+// so the kernel treats these connections like a pod's.
 
 import type { SocketsProtocol } from '../../io/sockets/index.js'
 import type { PortKind } from '../../runtime/actor/index.js'

@@ -39,7 +39,7 @@ export class HostPorts {
         if (this.#mappings.get(keyOf(listener))?.uid === pod.uid) continue
         const reply = yield* ask(this.#sockets, listenTimeoutMs, 'listen', { ...listener, promised: true })
         if (reply.ok) this.#mappings.set(keyOf(listener), { uid: pod.uid, listener, to: { address: pod.ip, port: containerPort } })
-        // A failure on 127.0.0.1 is not reported, because another node may hold that port.
+        // A failure on 127.0.0.1 is reported only if `hostIP` names that address, because another node may hold the port there.
         if (!reply.ok && (address === node || address === hostIP)) warnNotServed(reply.error.detail)
         if (reply.ok && reply.value.moved && address !== node)
           events.push({ type: 'Normal', reason: 'PortMoved', message: hostPortMessage(listener, reply.value) })

@@ -12,7 +12,10 @@ import { parseIp } from '../../runtime/std/index.js'
 import { linkOptions, tunnelLink } from './routes.js'
 
 export const tunnelMark = 0x10000
-/** It is a broadcast address because VXLAN short-circuits packets to any other local address. */
+/**
+ * The address of this process's end of the tunnel. It is a broadcast address because VXLAN short-circuits packets to
+ * any other local address.
+ */
 export const tunnelSocket: SocketAddress = { address: '127.255.255.255', port: 11_998 }
 export const tunnelDevice: SocketAddress = { address: '127.0.0.1', port: 11_999 }
 const tunnelTable = 30

@@ -42,8 +42,8 @@ export function hasKnownRaces(runcVersion: string): boolean {
 const splitNames = (text: string): readonly string[] => text.split(' ')
 
 /**
- * The syscalls for mounting, and for things that no namespace isolates, such as the user's keyring, the kernel log, and
- * creating sockets without passing this filter.
+ * The syscalls that mount filesystems, that reach state that no namespace isolates (such as the user's keyring and the
+ * kernel log), or that could create sockets without passing this filter.
  */
 const alwaysBlockedSyscalls = splitNames(
   'mount umount2 pivot_root fsopen fsconfig fsmount fspick move_mount open_tree mount_setattr setns open_by_handle_at ' +

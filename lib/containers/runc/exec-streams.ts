@@ -1,4 +1,4 @@
-// Streams input and output between a process in the runc port and an exec or attach client.
+// Streams input and output between a process in a real container and an exec or attach client.
 //
 // Neither side gets more than one flow-control window ahead, and a client receives all output before the exit code.
 

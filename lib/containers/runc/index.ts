@@ -1,4 +1,5 @@
-// The runtime that runs real images with runc. This module has no I/O, and the port is in the `node` folder.
+// The runtime that runs real images with runc. This module does no I/O. The code that does is in the `node`, `cgroups`
+// and `volumes` folders.
 
 export { hasKnownRaces, isReservedPath } from './confinement.js'
 export { type ContainerNotifications, RuncContainer, type RuncContainerArgs } from './container.js'

@@ -92,7 +92,7 @@ function processOf({ config, image, user, ids, sandbox, oomScoreMin }: SpecInput
   const fromImage = image.env.filter(entry => entry.includes('=')).map(entry => entry.split(/=(.*)/s, 2) as [string, string])
   const env = new Map([['PATH', defaultPath], ...(tty ? [['TERM', 'xterm'] as const] : []), ...fromImage, ...Object.entries(config.env)])
   const entrypoint = image.entrypoint.length === 1 && image.entrypoint[0] === '' ? [] : image.entrypoint
-  // A non-root container that runs as root only because there is no other UID gets no capabilities.
+  // If the cluster has only one UID, a container that requested a non-root user runs as root instead, but without any capabilities.
   const requested = ids.uids === 1 && user.uid !== 0 ? [] : (config.privileges?.capabilities ?? [])
   const capabilities = requested.filter(name => !withheldCapabilities(sandbox.hostNetwork).includes(name)).map(name => `CAP_${name}`)
   const cwd = config.cwd || image.workingDir

@@ -49,8 +49,8 @@ export abstract class ActorRuntime {
   readonly #options: ActorRuntimeOptions
   readonly #startTimeoutMs: number
   /**
-   * The IDs of paused containers. A container's actor may be frozen along with it, so it is only sent messages that
-   * have no timeout.
+   * The IDs of paused containers. A container's actor may be frozen along with it, in which case a request to that
+   * actor would time out.
    */
   readonly #paused = new Set<string>()
   #podsOnDisk: readonly PodOnDisk[] | undefined // The pods that were on the node's disk when the kubelet started.
@@ -192,7 +192,7 @@ export abstract class ActorRuntime {
     return yield* ask(this.#address(id), timeoutMs + 1000, 'exec', { ...command, timeoutMs })
   }
 
-  /** Returns how much of the timeout is left. */
+  /** Waits until the container is not paused or the timeout expires. Returns how much of the timeout is left. */
   *#waitUntilResumed(id: string, timeoutMs: number): Flow<number> {
     let remainingMs = timeoutMs
     for (; this.#paused.has(id) && remainingMs > 0; remainingMs -= retryDelayMs) yield* sleep('real', retryDelayMs)

@@ -1,4 +1,5 @@
-// A port for the directories that pods have on their node's disk. They hold container logs and emptyDirs, and outlast a restart of the node.
+// Defines the I/O port for the directories that pods have on their node's disk. They hold container logs and emptyDirs,
+// and outlast a restart of the node.
 
 import type { ContainerConfig, LogOptions } from '../../kubernetes/kubelet/index.js'
 import type { Context, PortKind, Stream } from '../../runtime/actor/index.js'
@@ -7,7 +8,10 @@ import type { LogBuffer, LogLine } from './log-buffer.js'
 export const podDiskPort: PortKind<PodDiskProtocol> = { name: 'pod-disk' }
 
 export interface PodDiskProtocol {
-  /** Creates the log of the container that owns the port. It removes that container's older logs, except the previous one. */
+  /**
+   * Creates a log for the calling container, to which `appendLog` then writes. It removes that container's older logs,
+   * except the previous one.
+   */
   createLog(container: Pick<ContainerConfig, 'id' | 'name' | 'attempt'> & { readonly uid: string }): void
   appendLog(lines: readonly LogLine[]): void
   /** Streams the log as it currently is on disk, without following it. Rejects with `not found` if there is no such log. */

@@ -1,5 +1,5 @@
-// Records which pod credentials a node has used to pull each image. The records last as long as the kubelet. An image
-// without a record counts as preloaded, and any pod may use it.
+// Records which pod credentials a node has used to pull each image. The records are kept in the kubelet's memory, for
+// up to `imagesMax` images. An image without a record counts as preloaded, and any pod may use it.
 
 import type { RegistryAuth } from '../../kubernetes/kubelet/index.js'
 

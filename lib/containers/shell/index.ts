@@ -1,3 +1,3 @@
-// Exports the protocol of the port that runs the simulated shell.
+// Exports the protocol of the I/O port that runs the simulated shell.
 
 export * from './protocol.js'

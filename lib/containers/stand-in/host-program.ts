@@ -21,7 +21,10 @@ export class HostProgram {
     this.#run = { ...prepared, config }
   }
 
-  /** The port that runs exec commands on the host. If it is undefined, they run in the container's simulated shell. */
+  /**
+   * The I/O port that runs exec commands on the host. It is undefined unless the image trusts pods, and the commands
+   * then run in the container's simulated shell.
+   */
   get execPort(): Ref<ProgramProtocol> | undefined {
     return this.#run.program.trustPods ? this.#port : undefined
   }

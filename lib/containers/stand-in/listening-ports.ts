@@ -124,7 +124,10 @@ export class ContainerPorts {
     return bytes && { bytes, hangsUp: true }
   }
 
-  /** Binds a `hostPort` at the node's address, and also at 127.0.0.1 unless another node has bound it there. */
+  /**
+   * Binds a `hostPort`. Without a `hostIP`, it is bound at the node's address, and also at 127.0.0.1 unless another
+   * node has bound it there.
+   */
   *exposeHostPort({ containerPort, hostPort = 0, hostIP = '', protocol }: ExposedPort): Flow<void> {
     const node = nodeAddressOf(this.#address)
     if (hostPort === 0 || protocol === 'SCTP' || node === this.#address) return

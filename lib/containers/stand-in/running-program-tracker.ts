@@ -1,5 +1,5 @@
-// Tracks the programs of one container. Network requests go to the main program, or to the program that the shell
-// started most recently.
+// Tracks the programs of one container. Network requests go to the main program, or to the long-running program that
+// the shell started most recently.
 
 import type { GrpcCall, GrpcProtocol } from '../../io/grpc/index.js'
 import type { HttpProtocol, HttpRequest } from '../../io/http/index.js'

@@ -1,5 +1,5 @@
-// The simulated shell of one container. If the container's command is a shell command, it is the main run. Otherwise a
-// companion run is started on demand, when a file is accessed or a command is executed in the container.
+// The simulated shell of one container. If the container's command is a shell command, it is the main run. Otherwise an
+// idle companion run is started on demand, to execute a command, write a file, or read from a mount or /proc.
 //
 // Until then, the container has only its image's static files, so thousands of containers can run without a filesystem
 // each.

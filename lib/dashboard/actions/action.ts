@@ -1,5 +1,6 @@
-// An action is a fault or an object change that a user requests, as plain data. The dashboard and the playground share this type. The
-// dashboard's route, playground links and trace records call an action a `deed`, because those formats are released.
+// An action is a fault, an object change or an intervention in Raft that a user requests, as plain data. The dashboard
+// and the playground share this type. The dashboard's route, playground links and trace records call an action a
+// `deed`, because those formats are released.
 
 import { type Fault, FaultError, describeFault as faultSentence, findFaultKind, readFault } from '../../faults/index.js'
 import { isObjectActionName, type ObjectAction, replicasMax, textLengthMax } from './object-action.js'

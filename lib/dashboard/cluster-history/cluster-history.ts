@@ -29,8 +29,8 @@ export const statesMax = 200_000
 const detailsMax = 100_000
 const evictionFraction = 0.25 // The fraction that is evicted when a limit is exceeded.
 /**
- * Few messages are in flight for longer than this, such as those to a paused or distant actor. They are indexed
- * separately, so that a range query does not have to scan all later messages.
+ * Messages that are in flight for longer than this, such as those to a paused or distant actor, are rare. They are
+ * indexed separately, so that a range query does not have to scan all later messages.
  */
 const flightUsMax = 200_000
 const votePattern = /vote/i
@@ -60,7 +60,7 @@ export class ClusterHistory {
   #network = new VersionedMap<NetworkRecord>()
   #clock = new VersionedMap<ClockRecord>()
   #loads = new VersionedMap<LoadRecord>()
-  /** Subsets of `messages`: those with a long flight time, election messages and watch messages. */
+  /** Subsets of `messages`: those with a long flight time, Raft vote messages, and those that open, feed or close a stream. */
   #slowMessages: MessageRecord[] = []
   #votes: MessageRecord[] = []
   #streams: MessageRecord[] = []
@@ -196,7 +196,7 @@ export class ClusterHistory {
     return this.#objects.allAt(us, prefix)
   }
 
-  /** Returns null if the object had been deleted by this time, and undefined if it had not existed yet. */
+  /** Returns null if the object had been deleted by this time, and undefined if it did not exist yet or its records were evicted. */
   objectAt(key: string, us: number): TracedObject | null | undefined {
     return this.#objects.at(key, us)?.object
   }
@@ -255,7 +255,10 @@ export class ClusterHistory {
     }
   }
 
-  /** If the current state alone exceeds the limit, the limit grows to twice that size. */
+  /**
+   * Evicts the oldest part of the history. The current state cannot be evicted, so the limit is then set to at least
+   * twice the number of keys.
+   */
   #evictStates(): void {
     this.#evictBefore(Math.ceil(this.sinceUs + (this.untilUs - this.sinceUs) * evictionFraction))
     this.#statesMax = Math.max(statesMax, 2 * sum(this.#versions, ({ keyCount }) => keyCount))

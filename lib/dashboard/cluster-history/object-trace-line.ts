@@ -30,8 +30,8 @@ export function formatObjectLine(atUs: number, key: string, { value, modRevision
 }
 
 /**
- * Returns the range of `managedFields` and one adjacent comma in the metadata that starts at `start`. It is never the
- * only field of the metadata.
+ * Returns the range of `managedFields` and one adjacent comma in the metadata that starts at `start`, or undefined if
+ * the field is absent. There is always such a comma, because the metadata has other fields.
  */
 function findManagedFields(text: string, start: number): { readonly from: number; readonly to: number } | undefined {
   for (let index = start, depth = 0; index < text.length; index++) {

@@ -1,7 +1,8 @@
 // Records a running cluster's history from its threads' trace buffers and from the objects in its store.
 //
-// No thread waits for it. If it cannot keep up, it skips records and reports the gap. It records its own messages only if they go to or
-// come from the API, because the rest would clutter the diagram and contain the dashboard's token.
+// No thread waits for the recorder. If the recorder cannot keep up, it skips records and reports the gap. The dashboard
+// actor's own messages are recorded only if they go to or come from an apiserver, because the rest would clutter the
+// diagram and contain the dashboard's token.
 
 import { tracePort } from '../../io/trace/index.js'
 import type { ServerProtocol, StoreClient } from '../../kubernetes/apiserver/index.js'
@@ -17,7 +18,11 @@ export type RecorderContext = Pick<Context<never, 'look'>, 'nowMs' | 'clusterMs'
 
 const pollIntervalMs = 150
 const unwatchedPollIntervalMs = 1_000
-const recordsMax = 10_000 // Per poll, except the first. Any excess stays in the threads' buffers, which may drop it.
+/**
+ * The limit for one read of the trace. Each poll reads once, except that the first repeats until the threads' buffers
+ * are empty. Any excess stays in those buffers, which may drop it.
+ */
+const recordsMax = 10_000
 const traceTimeoutMs = 5_000
 const watchesTimeoutMs = 5_000
 /** The average rate from the threads' buffers is far lower, but a single read can return a burst from many threads. */
@@ -145,5 +150,8 @@ export class ClusterRecorder {
 
 const isWarning = (record: TraceRecord | ObjectText): boolean => record.what === 'object text' && isWarningLine(record.text)
 
-/** The text of messages to and from these ports is removed. They handle tokens, passwords, encryption keys and the audit log. */
+/**
+ * The text of messages to and from these I/O ports is removed, because the ports handle tokens, passwords, encryption
+ * keys and the audit log.
+ */
 const sensitivePorts = [':secrets', ':named-files', ':local-grpc']

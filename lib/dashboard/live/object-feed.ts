@@ -200,8 +200,8 @@ export class ObjectFeed {
   }
 
   /**
-   * Watches one store member until it fails, or stays silent although newer revisions exist. Returns false if the feed
-   * must load a new snapshot.
+   * Watches one store member until it fails, or stays silent although newer revisions exist, or the feed lags by more
+   * than `lagMsMax`. Returns false if the feed must load a new snapshot.
    */
   *#watch(): Flow<boolean> {
     const store = this.#store.current

@@ -1,7 +1,9 @@
-// Gives a browser a container's log and shell. The HTTP port relays both to the API server, with the same requests that kubectl makes. No
-// data passes through the actor, a slow browser blocks only its own stream, and the stream ends when the browser disconnects.
+// Gives a browser a container's log and shell. `httpPort` relays both to the API server, with the same requests that
+// kubectl makes. No data passes through the dashboard's actor, a slow browser blocks only its own stream, and the
+// stream ends when the browser disconnects.
 //
-// The browser chooses only the container. The path, the command and the credentials are set here.
+// The browser chooses only the container and the log options `lines` and `previous`. The path, the command and the
+// credentials are set here.
 
 import { type HttpRelayRequest, type HttpRequest, httpPort } from '../../io/http/index.js'
 import { ask, type Flow } from '../../runtime/actor/index.js'

@@ -33,7 +33,10 @@ export type TraceStreamRequest = TraceStreamRange & {
 const chunkLength = 1 << 20
 const pollIntervalMs = 100
 const heartbeatMs = 500 // Heartbeats let a reader distinguish an idle cluster from a lagging stream.
-/** A reader that has missed more characters than this gets a new snapshot instead. */
+/**
+ * A reader that reconnects with `sinceUs` and has missed more characters than this gets a new snapshot instead of the
+ * missed records.
+ */
 const missedLengthMax = 4 << 20
 /** A store without a quorum serves no objects. The wait is short, so that the user can still open the dashboard and heal the store. */
 const storeWaitMsMax = 3_000

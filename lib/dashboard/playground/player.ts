@@ -35,7 +35,7 @@ export interface PlaygroundRun {
   readonly steps?: string
 }
 
-/** The output of one frame of a run without user actions. */
+/** One recorded frame of playback. A recording covers only a run in which the user does nothing. */
 export interface RecordedFrame {
   readonly speed?: number
   readonly records: readonly TraceRecord[]

@@ -16,7 +16,7 @@ export type ToWorld =
   | { readonly type: 'setSpeed'; readonly speed: number }
   | { readonly type: 'playUntil'; readonly us: number }
   | { readonly type: 'perform'; readonly id: number; readonly deed: Action }
-  /** Rewinds the run to `us`. All later batches carry this `branch` number. */
+  /** Rewinds the run to `us`. Batches then carry this `branch` number until the next rewind. */
   | { readonly type: 'goOnFrom'; readonly us: number; readonly branch: number }
   | { readonly type: 'listFaults' }
   /** Acknowledges a batch. */

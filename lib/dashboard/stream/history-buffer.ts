@@ -65,7 +65,7 @@ export interface HistoryChunk {
 export class HistoryBuffer {
   readonly #limits: HistoryLimits
   readonly #base = new Map<string, string>()
-  #earlier: readonly string[] = [] // Object versions from before the first batch. They are evicted together with it.
+  #earlier: readonly string[] = [] // Object versions from before the first batch. They are evicted together with that batch.
   #batches: Batch[] = []
   #evictedSpan: Span | undefined
   #length = 0

@@ -9,7 +9,7 @@ import { type TraceHeader, TraceReader, type TraceRecord } from '../../runtime/t
 export interface MarkTimes {
   /** When the mark was sent. */
   readonly sentUs?: number
-  /** The reader now has every state up to this moment. It is absent within a snapshot. */
+  /** The time up to which the reader has received all state changes. It is absent within a snapshot. */
   readonly untilUs?: number
   /** Set together with `isAnew`. The snapshot that follows has no data from before this time. */
   readonly sinceUs?: number

@@ -26,7 +26,7 @@ export function leadersAt(
   return leaders
 }
 
-/** Whether another actor of the same kind has a later term or holds the lease. */
+/** Whether another actor of the same kind also claims leadership, and has a later term or holds the lease. */
 function isStaleLeader(
   { address, actor, facts }: ActorRecord,
   claimants: readonly ActorRecord[],

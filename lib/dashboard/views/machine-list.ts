@@ -11,7 +11,7 @@ import { actorNameOf, compareNatural, formatNameList, isOutsideCluster, machineO
 import { isRemovalReason, type LeaderStatus, leadersAt } from './leaders.js'
 
 export interface MachineListModel {
-  /** Machines of the control plane. */
+  /** The machines without a kubelet, such as those of the control plane. */
   readonly control: readonly MachineView[]
   readonly workers: readonly MachineView[]
   /** Components that run on no machine. */

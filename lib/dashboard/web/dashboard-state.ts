@@ -254,13 +254,16 @@ export class DashboardState {
     if (speed > 0 && this.playheadUs.value !== undefined) this.#frame = requestAnimationFrame(this.#handleFrame)
   }
 
-  /** A simulation continues from the displayed time. A running cluster performs the action now. */
+  /**
+   * Performs a user's action. A simulation performs it at the displayed time and continues from there. A running
+   * cluster performs it in the present.
+   */
   async perform(action: Action): Promise<void> {
     const { source } = this
     const { timeControl } = source
     if (source.perform === undefined) return
-    // The Raft view stays paused after a fault, so that the user can step through its effects. Applying objects causes
-    // too many writes for that.
+    // The Raft view stays paused after a fault, so that the user can step through its effects. It does not stay paused
+    // after an object action, which causes too many writes to step through.
     const isInRing = this.view.value === 'raft' && this.playheadUs.value !== undefined && this.speed.value === 0
     if (timeControl !== undefined && isInRing && 'targets' in action) return this.performAtDisplayedTime([action])
     const { value: heldUs } = this.playheadUs

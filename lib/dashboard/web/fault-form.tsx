@@ -22,7 +22,7 @@ export interface FaultFormProps {
   readonly victim: FaultTargetKind
   /** The target of the fault. It is absent if the faults take no target. */
   readonly target?: string | undefined
-  /** The other end of the link. If absent, all other machines. */
+  /** The machine at the other end of the link. If it is absent, the fault affects the links to all other machines. */
   readonly other?: string | undefined
 }
 

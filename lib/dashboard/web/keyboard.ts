@@ -1,4 +1,5 @@
-// The global keyboard shortcuts. They do not apply while the user is typing or when the focused element handles the key.
+// The global keyboard shortcuts. They do not apply when the focused element handles the key. While the user is typing,
+// only Escape applies.
 
 import type { DashboardState } from './dashboard-state.js'
 import { viewsOf } from './views/index.js'

@@ -14,7 +14,7 @@ const failedHeight = 2 // A failed pod is marked by a line at the top of its nod
 const cellSizeFor = (count: number): number => (count > 500 ? 9 : count > 150 ? 12 : 18)
 const headroom = 1.3 // The scale leaves free space, so that even the fullest node does not fill its square.
 
-/** In a large cluster, only the selected nodes and those with problems get a card. */
+/** Returns the nodes that get a card in a large cluster: the selected node and those with problems, up to `cardsMax`. */
 export function nodesWithCards(workers: readonly MachineView[], selected: string | undefined): MachineView[] {
   const first = workers.filter(({ name, components }) => name === selected || components.some(({ address }) => address === selected))
   return [...new Set([...first, ...workers.filter(needsAttention)])].slice(0, cardsMax)

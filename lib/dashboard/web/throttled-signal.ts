@@ -1,4 +1,5 @@
-// Throttles a derived value that is too expensive to compute on every frame, so that it takes about a tenth of the time at most.
+// Throttles a derived value that is too expensive to compute on every frame. After each computation it waits ten times
+// as long as the computation took, but at most `delayMsMax`.
 
 import { effect, type ReadonlySignal, type Signal, signal, untracked } from '@preact/signals'
 import { useEffect, useMemo } from 'preact/hooks'

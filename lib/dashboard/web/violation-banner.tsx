@@ -6,7 +6,7 @@ import type { DashboardState } from './dashboard-state.js'
 import { formatDisplayTime } from './format-time.js'
 import { useThrottled } from './throttled-signal.js'
 
-/** The banner is empty while the sequence diagram is visible, because that ends with the violation. */
+/** The banner is empty while the sequence diagram is visible, because the diagram itself ends with the violation. */
 export function VerdictBanner({ dashboard }: { readonly dashboard: DashboardState }) {
   const verdict = useThrottled(
     () => [dashboard.displayedUs.value, dashboard.historyVersion.value],

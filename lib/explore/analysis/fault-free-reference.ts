@@ -130,8 +130,9 @@ export const redactRunSecrets = (reference: Reference, run: RecordedRun, text: s
   normalizeRun(reference, run).names.withoutSecrets(text)
 
 /**
- * Serializes a run's last state, leaving out timestamps, counters and ignored fields. If there is a reference, only its
- * counters are left out, so that a write loop caused by a fault is still detected.
+ * Serializes a run's last state, leaving out timestamps, counters and ignored fields. If there is a reference, the
+ * counters are taken from the reference and not from this run, so that a write loop caused by a fault is still
+ * detected.
  */
 export function stateFingerprint(
   run: RecordedRun,

@@ -1,4 +1,5 @@
-// A plan is one fault and the point in the steps where it is injected. It identifies a request by content, never by position or time.
+// A plan is one fault and the point in the steps where it is injected. It identifies a request by its content and its
+// position among the matching requests, never by time.
 
 export type PlanKind =
   | 'kill'
@@ -60,7 +61,7 @@ export interface RequestSelector {
   readonly namespace: string
   /** The object's name, with random parts replaced by `*`. */
   readonly name: string
-  /** The position among the step's matching reads, or writes that change something, starting at 1. */
+  /** The request's position among the step's matching requests, starting at 1. Writes count only if they change something. */
   readonly nth: number
 }
 

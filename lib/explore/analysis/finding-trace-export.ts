@@ -1,6 +1,8 @@
-// Converts a finding's run into a trace file for the playground, with all writes, each object version, the steps and the fault.
+// Converts a finding's run into a trace file for the playground, with the writes, each object version, the steps and
+// the fault.
 //
-// The trace is built from the run's history, so the clusters record nothing extra. It has no reads or watch events.
+// The trace is built from the run's history, so the clusters record nothing extra. It has no reads, no watch events,
+// and no writes to Events or Leases.
 
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import { formatTraceLine, redactSecret, type TracedObject, type TraceRecord, traceVersion } from '../../runtime/trace/index.js'

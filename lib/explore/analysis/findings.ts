@@ -59,7 +59,7 @@ interface Observation {
 }
 
 const linesMax = 8
-/** A symptom that is observed this many times is reported as a finding, even if no single plan reproduces it. */
+/** A permanent symptom that is observed this many times is reported as a finding, even if no single plan reproduces it. */
 const raceObservationsMin = 3
 
 /** Merges the anomalies of all runs. Confirmed findings are sorted first, starting with those closest to a root cause. */
@@ -86,8 +86,8 @@ export function mergeIntoFindings(reference: Reference, trials: readonly Confirm
 }
 
 /**
- * Groups anomalies by cause. Two anomalies have the same cause if they share a leading symptom, or if the leading
- * symptoms of one are only consequences and all occur in the other.
+ * Groups anomalies by cause. Two anomalies have the same cause if they share a leading symptom. An anomaly whose
+ * leading symptoms are only consequences also joins another anomaly that has all of those symptoms.
  */
 function groupByCause(observations: readonly Observation[], generalizeId: IdGeneralizer): Observation[][] {
   const rankOf = ({ anomaly }: Observation): number => symptomRanks.indexOf(anomaly.symptoms[0].rank)

@@ -40,7 +40,10 @@ const planners: readonly Planner[] = [
   planSilentWatches
 ]
 
-/** This many of the highest-priority plans run for one more step after their fault. For a small operator, that covers all plans. */
+/**
+ * Only this many of the highest-priority plans are generally extended past the step of their fault. For a small
+ * operator, that is all plans. `withLastStep` lists the kinds that are always or never extended.
+ */
 const extendedPlansMax = 80
 
 /** Returns the plans sorted by rank. Within a rank the fault kinds are interleaved, so that a short exploration tries some of each. */

@@ -32,7 +32,7 @@ export interface ObjectLifetime {
   /** The requests that created and deleted the object, if the operator sent them. */
   readonly creation?: HistoryEntry | undefined
   deletion?: HistoryEntry | undefined
-  /** True if the object was created for an owner that was already deleted or terminating, so it will be garbage collected. */
+  /** True if all of the object's owners were already deleted or terminating when it was created, so it will be garbage collected. */
   readonly isDoomed: boolean
 }
 

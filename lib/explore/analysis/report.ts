@@ -1,7 +1,7 @@
 // Builds the report of an exploration, which `-o json` prints. It contains no runs, and so no Secret values.
 //
-// The result is `passed` only if a fault fired, no anomaly or plan is undecided, and enough plans ran before the time
-// limit.
+// If fault plans were to be run, the result is `passed` only if a fault fired, no anomaly or plan is undecided, and
+// enough plans ran before the time limit.
 
 import { formatCount } from '../../runtime/std/index.js'
 import type { Plan } from './fault-plan.js'

@@ -55,7 +55,7 @@ export class ClusterPool {
     return this.#roles && this.#permissions.report(this.#roles)
   }
 
-  /** If the signal is aborted, this rejects only when the job's turn comes. */
+  /** Queues a run. If the signal is aborted while the run is queued, the promise rejects only when the run leaves the queue. */
   run(spec: () => RunSpec, priority: JobPriority, signal: AbortSignal): Promise<RunResult> {
     return new Promise((resolve, reject) => {
       this.#queues[priority].push({ spec, signal, failures: 0, resolve, reject })

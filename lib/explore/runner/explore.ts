@@ -159,7 +159,10 @@ async function runAndBuildReport(options: ExploreOptions, { replay, ...commandLi
   )
 }
 
-/** Every option is part of the cache key, except those that only select plans or affect the report. */
+/**
+ * Every option is part of the cache key, except those that cannot affect the reference, such as the plan selection, the
+ * time limit and the output folder.
+ */
 function createCache(options: ExploreOptions, workload: Workload, program: RunOptions): ReferenceCache | undefined {
   const {
     cache,

@@ -36,7 +36,7 @@ export const faultRunners: Readonly<Record<PlanKind, RunFault>> = {
 
 /** Leases last 15 s by default, and 137 s on OpenShift. */
 const leaseMsMax = 180_000
-/** The new leader is paused for this long, well within its lease, so that the old one does not simply lose the race. */
+/** The new leader is paused for up to this long, well within its lease, so that the old leader has a chance to write first. */
 const headStartMs = 2_000
 /** The time that a cache gets to process the events that were held back. */
 const catchUpMs = 300

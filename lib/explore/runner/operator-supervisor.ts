@@ -1,4 +1,5 @@
-// Supervises the operator's processes during one run. It restarts one that exits, as a kubelet would, and tracks when its watches are open.
+// Supervises the operator's processes during one run. It restarts the leading process a few times if that exits, as a
+// kubelet would, and tracks when the operator's watches are open.
 
 import type { Program } from '../../testing/index.js'
 import type { OperatorExit, TimelineMark } from '../analysis/index.js'
@@ -50,7 +51,7 @@ export class OperatorSupervisor {
     this.#leader = program
   }
 
-  /** The users of the processes that are running, or whose exit has not been handled yet. */
+  /** The API user names of the processes that are running, or whose exit has not been handled yet. */
   get expectedUsers(): string[] {
     return [...this.#programs].flatMap(([{ user, pid, exits }, seen]) => (pid !== undefined || exits.length > seen ? [user] : []))
   }

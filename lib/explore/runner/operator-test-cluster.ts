@@ -15,7 +15,10 @@ export interface RunResult {
   /** All of the operator's requests, including reads. */
   readonly operatorRequests: readonly HistoryEntry[]
   readonly lateWrites: number
-  /** The ports that the operator listened on at the end, and that a second process could not use. */
+  /**
+   * The TCP ports that the operator listened on at the end, and that a second process could not use. It is empty for a
+   * run with a fault plan.
+   */
   readonly fixedPorts: readonly number[]
 }
 
@@ -33,7 +36,7 @@ export class ExploreWorker implements RunEnvironment {
   readonly cluster: RunningCluster
   readonly operator: Program
   readonly options: SearchOptions
-  /** Set when a user's step is still running and would interfere with the next run. */
+  /** Set if the cluster must not be reused, because a user's step is still running or the run failed. */
   needsReplacement = false
   readonly #baseline: Baseline
   #standby: Program | undefined

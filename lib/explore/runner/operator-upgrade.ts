@@ -1,6 +1,8 @@
-// Implements `upgrade` plans. The old version runs the steps up to the plan's, and then the new one takes over.
+// Implements `upgrade` plans. The old version runs the steps up to and including the plan's step, and then the new
+// version takes over.
 //
-// The old version has no reference, so each of its steps ends when it is idle. If it cannot run the steps, the plan has no verdict.
+// The old version has no reference, so each of its steps ends when it is idle. If it cannot run the steps, the plan has
+// no verdict.
 
 import type { Plan } from '../analysis/index.js'
 import { ExploreError } from './explore-error.js'

@@ -44,8 +44,8 @@ const firstWriteMsMin = 1_000
 const firstWriteMsMax = 11_000
 
 /**
- * Does one quick run, until the operator acts on a step. Resolves to the ports that prevent parallel runs, and to how long the operator was
- * idle before it acted.
+ * Does a quick run until the operator acts on a step, and repeats it if the operator does not connect or act. Resolves
+ * to the fixed TCP ports that prevent parallel runs, and to how long the operator was idle before it acted.
  */
 export async function probeOperator(
   pool: ClusterPool,
@@ -78,8 +78,9 @@ export async function probeOperator(
 }
 
 /**
- * Tries again with a pod's login, and keeps it if the operator then connects. It is not the default, because some clients prefer it to
- * their kubeconfig and then call `kubernetes.default.svc`, and some operators behave differently in a pod.
+ * Repeats the run with in-cluster login, and uses that result if the operator then connects. In-cluster login is not
+ * the default, because some clients prefer it to their kubeconfig and then call `kubernetes.default.svc`, and some
+ * operators behave differently in a pod.
  */
 async function retryInCluster(pool: ClusterPool, run: () => Promise<RunResult>, originalResult: RunResult): Promise<RunResult> {
   await pool.setInClusterLogin(true)

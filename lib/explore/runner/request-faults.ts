@@ -1,5 +1,5 @@
-// Implements the plans `lose-late`, `read` and `conflict`. Each ends its fault in the action that began it,
-// so a fault never outlasts its step.
+// Implements the plans `lose-late`, `read` and `conflict`. A rule that holds a write or a watch is healed by the
+// callback that runs when the fault fires, so the fault does not outlast its step.
 
 import type { OpenRequest } from '../../kubernetes/apiserver/index.js'
 import { ApiError, type Client, fetchOpenRequests } from '../../testing/index.js'

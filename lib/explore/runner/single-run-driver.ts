@@ -63,7 +63,10 @@ export class StepRunner implements RunState {
     ]
   }
 
-  /** The name of the next step, or undefined if there is none or the last one ended in a wrong state. */
+  /**
+   * The name of the next step. It is undefined if no step is left, the run has reached the end that its spec asks for,
+   * or the last step ended in a wrong state.
+   */
   get next(): string | undefined {
     const { steps, step } = this.record
     if (this.#hasWrongState || (steps.length > 0 && step.name === this.spec.lastStep)) return undefined
@@ -119,7 +122,10 @@ export class StepRunner implements RunState {
     return this.closeStep(isAsExpected)
   }
 
-  /** Closes a step that has settled. A wrong state ends the run, after a check of whether a restart fixes it. */
+  /**
+   * Closes the current step. A wrong state ends the run. If the cluster has settled and the user's steps are being
+   * compared with a reference, the operator is first restarted to see whether that fixes the state.
+   */
   async closeStep(isAsExpected: boolean): Promise<boolean> {
     if (this.#failure !== undefined) throw this.#failure
     const { record } = this
@@ -141,7 +147,7 @@ export class StepRunner implements RunState {
     return true
   }
 
-  /** Restarts the operator after the last step, and records what follows. */
+  /** Restarts the operator after the most recent step, and records what follows. */
   async restart(): Promise<void> {
     const { record } = this
     const last = record.steps.pop() as RecordedStep

@@ -62,8 +62,9 @@ export async function waitAfterRestart(run: ActiveRun, wasWrong: boolean, matche
 }
 
 /**
- * Waits, while a fault is active, until the operator has sent no write or command for as long as its timers take in the reference.
- * The wait is cut short if the operator keeps sending them, which a stale cache can cause.
+ * Waits, while a fault is active, until the operator has sent no write or command for longer than its longest idle
+ * period in the same step of the reference. The wait is cut short if the operator keeps sending writes, which a stale
+ * cache can cause.
  */
 export async function waitUntilIdle(run: ActiveRun, quietMsMin = 0): Promise<void> {
   const { record, recorder, operator } = run

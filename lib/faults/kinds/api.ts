@@ -11,14 +11,14 @@ import { camelCase, type FaultOption, formatExactDuration, formatPercent } from 
 export interface ApiFaultOptions {
   readonly user?: string
   readonly group?: string
-  /** A comma-separated list. */
+  /** The verbs to match, separated by commas. */
   readonly verb?: string
-  /** A comma-separated list. A leading `-` excludes a resource. */
+  /** The resources to match, separated by commas. A leading `-` excludes a resource. */
   readonly resource?: string
   readonly namespace?: string
-  /** May contain `*` and `?`. */
+  /** The object name to match. It may contain the wildcards `*` and `?`. */
   readonly name?: string
-  /** Only writes that change something. */
+  /** If true, the rule matches only writes that change something. */
   readonly changes?: boolean
   readonly nth?: number
   readonly times?: number

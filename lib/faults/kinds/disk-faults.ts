@@ -1,4 +1,4 @@
-// Code shared by the disk faults. They affect a store member's data, not the volumes of pods.
+// Code shared by the disk faults. They affect the data of store members and of a user's actors, but not the volumes of pods.
 
 import { type DiskCondition, machineOf } from '../../runtime/actor/index.js'
 import { getOwn, setOwn } from '../../runtime/std/index.js'

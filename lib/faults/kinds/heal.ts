@@ -1,4 +1,5 @@
-// `heal` ends the faults on a target, one fault by its ID, or all faults. It is implemented in `healing.ts`.
+// `heal` ends the faults on a target, or one fault by its ID. Without a target, it ends all faults except those that
+// keep components down or paused, which `--all` includes. It is implemented in `healing.ts`.
 
 import { FaultError } from '../fault.js'
 import type { FaultKind } from '../fault-kind-definition.js'

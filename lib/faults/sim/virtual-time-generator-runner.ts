@@ -5,8 +5,8 @@ import type { ClientContext, SimClient, World } from '../../runtime/sim/index.js
 import { type DeferredResult, FaultError, type FaultSteps } from '../index.js'
 
 /**
- * Runs a flow and provides its result to the steps. If it returns a `FaultError`, that is thrown into them. The steps
- * resume between actor turns, which is when faults are applied.
+ * Runs a flow and passes its result to the injector's steps. If the flow returns a `FaultError`, the error is thrown
+ * inside the steps. The steps resume between actor turns, which is when faults are applied.
  */
 export const deferFlow = <T>(world: World, client: SimClient, work: (ctx: ClientContext) => Flow<T | FaultError>): DeferredResult<T> => ({
   later: callback =>

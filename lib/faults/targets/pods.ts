@@ -15,8 +15,8 @@ export interface ResolvedPods {
 }
 
 /**
- * Pods on external nodes are skipped. Throws a `FaultError` if a term matches only such pods, or if it matches none and
- * future pods are not allowed.
+ * Pods on external nodes are skipped. Throws a `FaultError` if a term matches only such pods. It also throws if a term
+ * matches no pod, unless future pods are allowed and the term is not a glob.
  */
 export function resolvePods(terms: readonly PodTerm[], { pods, podsProblem }: FaultTopology, allowsFuturePods: boolean): ResolvedPods {
   if (podsProblem !== undefined) throw new FaultError(`cannot list the pods: ${podsProblem}`)

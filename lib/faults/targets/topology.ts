@@ -63,7 +63,7 @@ export interface ComponentInfo {
   readonly manager?: string
   /** The address of the actor that started a container. */
   readonly parent?: string
-  /** The role that a store member reports: `leader`, `follower`, `learner` or `recovering`. */
+  /** The role that a store member reports, such as `leader`, `follower`, `learner`, `recovering` or `removed`. */
   readonly standing?: string
 }
 

@@ -212,7 +212,10 @@ export class ComponentFaults {
     return isPaused ? 'paused actors restart when their pause ends' : 'its supervisor restarts it'
   }
 
-  /** Resolves a target. Throws for the main thread, and for a container in a paused thread, which cannot act on it. */
+  /**
+   * Resolves a target. Throws for the main thread. Also throws for a container in a paused thread, because that thread
+   * cannot carry out the fault.
+   */
   #requireReachable(name: string): Target {
     const target = this.targets.named(name)
     if (name === mainThread) throw new Error(`${name} is the thread that injects faults: name another thread`)

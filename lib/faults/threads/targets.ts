@@ -130,7 +130,7 @@ export class Targets {
         this.#stableActors.set(address, { address, actor, thread, parent: supervisorOf(machineOf(address)) })
     for (const component of running)
       if (this.isComponent(component) || component.actor === 'controller') this.#stableActors.set(component.address, component)
-    // The component's node was removed.
+    // Forget the components that have left the topology because their node was removed.
     for (const address of this.#everPlanned) if (!planned.has(address)) this.#stableActors.delete(address)
     const parts = [...this.#stableActors.values(), ...running.filter(({ address }) => !this.#stableActors.has(address))]
     const machines = new Set([...this.#options.machines, ...[...this.#stableActors.keys()].map(machineOf)].filter(name => name !== 'root'))

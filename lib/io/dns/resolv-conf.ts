@@ -15,8 +15,8 @@ export function readResolvConf(text: string): ResolverConfig {
 }
 
 /**
- * Returns the fully qualified names to try, in order. A name with fewer than `ndots` dots is tried with the search
- * suffixes first. Any other name is tried unchanged first.
+ * Returns the fully qualified names to try, in order. A name that ends in a dot gets no search suffix. Otherwise, a
+ * name with fewer than `ndots` dots is tried with the suffixes first, and any other name is tried unchanged first.
  */
 export function namesToTry(name: string, { search, ndots }: ResolverConfig): readonly string[] {
   const bare = name.replace(/\.$/, '')

@@ -54,6 +54,6 @@ export interface GrpcStreamCall {
   readonly metadata?: Readonly<Record<string, string>>
 }
 
-/** Limit on concurrent calls per port. Further calls are rejected as `overloaded`. */
+/** The limit on concurrent unary calls of one owner. Further calls are rejected as `overloaded`. */
 export const grpcCallsMax = 4096
 export const grpcStreamsMax = 256

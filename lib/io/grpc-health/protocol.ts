@@ -30,5 +30,5 @@ export interface GrpcHealthResponse {
   readonly status: number // HealthCheckResponse.ServingStatus: 0 UNKNOWN, 1 SERVING, 2 NOT_SERVING, 3 SERVICE_UNKNOWN.
 }
 
-/** Limit on concurrent checks per port. Further checks are rejected as `overloaded`. */
+/** The limit on concurrent checks of one owner. Further checks are rejected as `overloaded`. */
 export const grpcChecksMax = 1024

@@ -27,8 +27,8 @@ export interface HttpStreamsProtocol {
   /** Ends the session and reports the result as a `Status`. Clients whose protocol has no `Status` receive `text` instead. */
   conclude(result: { readonly id: number; readonly status: object; readonly text: string }): void
   /**
-   * Forwards the client's connections to ports at the address, until the client disconnects. `ports` is for clients
-   * that list the ports in the request.
+   * Forwards the client's connections to TCP ports at `address`, until the client disconnects. `ports` is for clients
+   * that list the port numbers in the request.
    */
   forward(target: PortForwardRequest): void
 }
@@ -38,7 +38,7 @@ export interface PortForwardRequest {
   readonly address: string
   readonly pod: string
   readonly ports: readonly number[]
-  /** The path of the pod's network namespace. If it is set, the port connects to localhost in that namespace instead of `address`. */
+  /** The path of the pod's network namespace. If it is set, connections go to localhost in that namespace instead of `address`. */
   readonly networkNamespace?: string | undefined
 }
 
@@ -89,7 +89,7 @@ export type SessionInput =
   | { readonly kind: 'resize'; readonly columns: number; readonly rows: number }
   | { readonly kind: 'gone' }
 
-/** Identifies a remote command session on an HTTP port. */
+/** Identifies a remote command session by its id and the HTTP port actor that holds it. */
 export interface SessionRef {
   readonly port: Ref<HttpStreamsProtocol>
   readonly id: number

@@ -1,14 +1,17 @@
 // Defines the port that makes gRPC calls over Unix sockets, to the plugins of kube-apiserver and the kubelets.
 //
-// A call waits for the plugin until its timeout, as Go's clients do with `WaitForReady`. Error messages match those of
-// Go's client, because people search for them. A request is never sent twice.
+// A unary call waits for the plugin until its timeout, as Go's clients do with `WaitForReady`. Error messages match
+// those of Go's client, because people search for them. A request is never sent twice.
 
 import type { PortKind, Stream } from '../../runtime/actor/index.js'
 
 export const localGrpcPort: PortKind<LocalGrpcProtocol> = { name: 'local-grpc' }
 
 export interface LocalGrpcProtocol {
-  /** Makes a unary call with the caller's timeout. On failure it rejects with `rpc` and gives the reason in the detail. */
+  /**
+   * Makes a unary call with the caller's timeout. A failed call rejects with `rpc` and gives the reason in the detail.
+   * Rejects with `overloaded` if too many plugins are connected.
+   */
   call(call: LocalGrpcCall): Uint8Array
   /** Makes a server-streaming call, which lasts until either side ends it. Failures are reported as for `call`. */
   follow(call: Omit<LocalGrpcCall, 'timeoutMs'>): Stream<Uint8Array>

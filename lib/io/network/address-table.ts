@@ -87,7 +87,7 @@ export class AddressTable {
     return Atomics.load(this.#words, routedOffset) === 1
   }
 
-  /** Whether the aliases of the loopback addresses exist on this machine, so that connections can originate from them. */
+  /** Whether the routable addresses of pods and nodes are configured on this machine, so that connections can originate from them. */
   get isExposed(): boolean {
     return Atomics.load(this.#words, exposedOffset) === 1
   }
@@ -106,7 +106,7 @@ export class AddressTable {
     return this.hasGuests && !isLoopback(name) && !this.isPlaced(name)
   }
 
-  /** A counter that increases with every call of `note`. */
+  /** A counter that increases whenever `note` records a change to a listener. */
   get changes(): number {
     return Atomics.load(this.#words, changeCountOffset)
   }
@@ -144,7 +144,7 @@ export class AddressTable {
     return ranges
   }
 
-  /** The address on which this address is served, unless the table overrides it. */
+  /** Returns the host address that serves `address` by default. A listener's entry in the table may specify another. */
   standIn(address: string): string {
     const alias = this.twinOf(address)
     return Atomics.load(this.#words, singleLoopbackOffset) === 1 && isLoopback(alias) ? loopback : alias
@@ -270,7 +270,7 @@ export class AddressTable {
     return true
   }
 
-  /** Whether this address belongs entirely to the cluster. */
+  /** Whether the address is in a registered range, so that all its ports belong to the cluster. */
   isPlaced(address: string): boolean {
     return this.#findLongestPrefix(address) !== undefined
   }

@@ -1,4 +1,5 @@
-// Exports the networking code that the real ports share, for addresses, binding, connecting and TLS trust.
+// Exports the networking code that the Node.js implementations of the I/O ports share, for addresses, binding,
+// connecting and TLS trust.
 
 export { AddressTable, addressTableBytes, loopback } from './address-table.js'
 export { allowHostPorts } from './allowed-host-ports.js'

@@ -1,8 +1,9 @@
 // Provides one thread's view of the cluster's network: which ports are remapped, which links between machines have
 // faults, and which source address a socket must bind.
 //
-// No connection reaches a host program unless its `Destination` allows that. Only `wayTo` makes this decision. It
-// checks the address that will really be dialled, regardless of how the address was spelled or who the caller is.
+// No connection reaches a host program unless its `Destination` or `--allow-host-ports` allows that. Only
+// `resolveTarget` makes this decision. It checks the address that will really be dialled, regardless of how the address
+// was spelled or who the caller is.
 
 import * as net from 'node:net'
 import { isRejecting, Rejection } from '../../runtime/actor/index.js'
@@ -153,8 +154,9 @@ export class Network {
   }
 
   /**
-   * Returns the source address to bind before dialling, or undefined for the system's default. A loopback address can
-   * only be dialled from another loopback address.
+   * Returns the source address to bind before dialling, or undefined for the system's default. With real pods, a client
+   * with a loopback address uses the default to reach other kinds of address, because a loopback source can only reach
+   * loopback.
    */
   localAddress(from: string | undefined, to = loopback): string | undefined {
     const { addresses } = this

@@ -71,7 +71,7 @@ export function isBlockedByFirewall(
   )
 }
 
-/** Whether any of the rules at the given indexes allows the peer and port. */
+/** Whether any of the rules at the given indexes allows the peer and port. If `ruleIndexes` is undefined, all traffic is allowed. */
 export function isAllowed(
   { gates: rules }: Firewall,
   ruleIndexes: readonly number[] | undefined,

@@ -1,4 +1,4 @@
-// Defines how ports represent HTTP headers, and which headers a proxy forwards. The functions are pure.
+// Defines how the I/O ports represent HTTP headers, and which headers a proxy forwards. The functions are pure.
 
 export interface HeaderFields {
   /** Names are in lower case. The values of a repeated header are joined with `, `. */

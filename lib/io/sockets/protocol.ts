@@ -225,7 +225,8 @@ export interface ExchangeRequest extends Destination {
 export interface SocketsOwner {
   /**
    * Chooses the endpoints to try, in order, for a new connection. An empty list refuses it. `from` replaces the
-   * client's source address. With `isFewest`, only the endpoint with the fewest connections through this port is tried.
+   * client's source address. With `isFewest`, only the endpoint with the fewest connections through this owner's
+   * listeners is tried.
    */
   connection(request: {
     readonly transport: Transport
@@ -245,5 +246,5 @@ export interface SocketsMetrics {
 
 /** How long a new connection waits for the port's owner to choose its endpoints. */
 export const decisionTimeoutMs = 10_000
-/** Limit per port on waiting or piped connections, for TCP and UDP separately. Further connections are rejected. */
+/** The limit on one owner's waiting or proxied connections, for TCP and UDP separately. Further connections are rejected. */
 export const connectionsMax = 8192

@@ -1,4 +1,4 @@
-// Defines the listen messages and TLS options that all server ports share.
+// Defines the listen messages and TLS options that the HTTP and gRPC servers share.
 
 import type { SocketAddress } from './protocol.js'
 
@@ -17,7 +17,7 @@ export interface ServerOptions extends SocketAddress {
     readonly keyPem: string
     /** A second certificate, for clients that request one of its names through SNI. */
     readonly other?: { readonly certPem: string; readonly keyPem: string } | undefined
-    /** The CAs for client certificates. Each port documents whether it requires a certificate. */
+    /** The CAs for client certificates. If this is set, a gRPC server requires a certificate, and an HTTP server only requests one. */
     readonly clientCaPem?: string
     /** The CAs for front proxies, which make requests on behalf of users. They may be the same as `clientCaPem`. */
     readonly proxyCaPem?: string

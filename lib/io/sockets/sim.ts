@@ -24,7 +24,7 @@ export interface SimulatedServer {
 }
 
 interface ListenerEntry {
-  readonly port: Ref<IncomingProtocol> // The listening actor's port.
+  readonly port: Ref<IncomingProtocol> // The sockets port actor of the listener's owner.
   readonly requested: SocketAddress
   readonly serves: ListenOptions['serves']
 }

@@ -128,7 +128,10 @@ function createAuth(reader: CacheReader, options: ServerOptions) {
   return { authenticator, authentication, authorization }
 }
 
-/** Returns the flags that the user passed, plus three that have a value on every server. */
+/**
+ * Returns the flags that the user passed, plus the effective token issuer and Service range. The authorization mode is
+ * also added, unless the settings list the authorizers.
+ */
 const flagsOf = ({ ranges, issuers = [issuerDefault], allowsAll, settings }: ServerOptions): MonitoringContext['flags'] => ({
   ...(settings?.authorizers === undefined && { 'authorization-mode': allowsAll ? 'AlwaysAllow' : 'Node,RBAC' }),
   'service-account-issuer': issuers.join(),

@@ -9,7 +9,7 @@ import { itemSchemaOf, mapValueSchemaOf, type RuleSchema, type ValidationRuleSpe
 import { compileRule, type ValidationRule } from './validation-rule.js'
 
 const reasons = ['FieldValueDuplicate', 'FieldValueForbidden', 'FieldValueInvalid', 'FieldValueRequired']
-/** How many of the costliest rules are reported. Each must cost at least 1% of the total budget. */
+/** How many of the costliest rules are reported. A rule is reported only if it costs at least 1% of the total budget. */
 const reportedRulesMax = 4
 
 /** A node of the schema, with its position in the schema tree. */

@@ -30,7 +30,7 @@ export interface ApiClientOptions {
   readonly fieldManager?: string // The manager that owns the written fields. The server has a default.
   readonly timeoutMs?: number // Covers the whole call, including retries.
   readonly attemptTimeoutMs?: number
-  /** Is notified of the result of each `create`, `update`, `patch` and `delete`. */
+  /** Records the outcome of `create`, `update`, `patch` and `delete` calls that succeed or find the object missing. */
   readonly writes?: WriteTracker
 }
 
@@ -188,8 +188,8 @@ export class ApiClient {
   }
 
   /**
-   * Returns the object if it still exists because of finalizers or a grace period. Returns undefined if the server
-   * responds with a Status.
+   * Returns the object if the server responds with it, for example because finalizers or a grace period delay its
+   * removal. Returns undefined if the server responds with a Status.
    */
   *delete(
     resource: Resource,

@@ -1,13 +1,13 @@
 // Records the actions of a component as core v1 Events. Recording is best effort: it never blocks the caller and never
 // fails.
 //
-// The events of one object are sent in order. Those of different objects are sent concurrently, because sixteen at once
-// wake no more threads than one does.
+// The events of one object are sent in order. Those of different objects are sent concurrently, because sixteen
+// concurrent requests wake no more threads than one request does.
 //
-// Events are correlated as in client-go:
+// Events are correlated much as in client-go:
 // - A repeated event increments the `count` of the first one with a patch.
-// - More than ten similar events (same object, type and reason, but different messages) within ten minutes become one
-//   "(combined from similar events)".
+// - After ten similar events (same object, type and reason, but different messages) with no gap of over ten minutes,
+//   new messages get the prefix "(combined from similar events)".
 // - For each object and event type, a source may send a burst of 25 events, and then one every five minutes.
 //
 // Events that exceed a limit are dropped and counted.
@@ -116,7 +116,7 @@ export class EventRecorder {
       }
     } finally {
       this.#senderCount--
-      // This flow was cancelled, so the next flow resumes with this object.
+      // If a key is still set, this flow was cancelled, and the next flow resumes with that object.
       if (objectKey !== undefined) this.#readyKeys.unshift(objectKey)
     }
   }

@@ -139,8 +139,8 @@ export class LeaderElector {
   }
 
   /**
-   * Makes one attempt. Returns true if this candidate holds the lease, which lasts for `renewDeadlineMs` from the start
-   * of the attempt.
+   * Makes one attempt. Returns true if this candidate holds the lease. It may then lead for `renewDeadlineMs` from the
+   * start of the attempt.
    */
   *#acquireOrRenew(timeoutMs: number): Flow<boolean> {
     const { identity, namespace, name } = this.#options

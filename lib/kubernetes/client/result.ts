@@ -43,7 +43,7 @@ export function statusError(code: number, body: unknown): ApiError {
   return { status, code, reason, message: status.message ?? '', retryable: code === 429 || code >= 500, definite: !indefinite }
 }
 
-/** Converts the failure of a message that got no response to an error. */
+/** Builds the error for a request that got no response. */
 export function transportError(failure: Failure): ApiError {
   const message = failure.detail
   const status: Status = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', message, code: 0 }

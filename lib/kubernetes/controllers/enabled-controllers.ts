@@ -24,7 +24,7 @@ export function findEnabledControllers(
   const withEnabledInterests = (definition: ControllerDefinition): ControllerDefinition =>
     definition.startTriggers.every(isEnabled) ? definition : { ...definition, startTriggers: definition.startTriggers.filter(isEnabled) }
   const all = selected.filter(isEnabled).map(withEnabledInterests)
-  // A controller that watches a kind behind a disabled gate is never started as a dependency.
+  // A controller that has a start trigger behind a disabled gate is never started as a dependency.
   const fullyEnabled = all.filter(definition => selected.includes(definition))
   const hasOwnNetwork = options?.isShared === true && options.fabric !== undefined
   return {

@@ -75,8 +75,8 @@ export class LazyControllerStarter {
   }
 
   /**
-   * A start is delayed only to avoid competing with other work. A caller that waits for the cluster to become idle can
-   * therefore skip the delay.
+   * Returns the delayed controller starts. They are delayed only to avoid competing with other work, so a caller that
+   * waits for the cluster to become idle can skip the delays.
    */
   delays(): Delay[] {
     return [...this.#delayed]
@@ -172,7 +172,7 @@ export class LazyControllerStarter {
 
   /**
    * Discovery opens a watch for every kind, which should not compete with cluster startup. Startup counts as finished
-   * when the nodes stop changing.
+   * when nodes exist and the watched objects stop changing, or after `settleWaitMsMax`.
    */
   *#discoverAfterStartup(): Flow<void> {
     const currentRevisions = (): string => [...this.#watches.values()].map(({ informer }) => informer.resourceVersion).join()

@@ -18,7 +18,7 @@ export interface ControllerManagerConfig {
   readonly options?: Partial<ControllerOptions>
   /** If set, each controller runs in its own thread, which is named after the controller's address. */
   readonly controllerThreads?: 'each'
-  /** The addresses of the controllers that an injected fault holds down. The supervisor sets this. */
+  /** The addresses of the controllers that an injected fault keeps stopped. The cluster's supervisor sets this. */
   readonly keptDown?: readonly string[]
   /** Identifies the process when several processes form one cluster. */
   readonly startId?: string
@@ -99,8 +99,8 @@ export class LeaderElectedControllers {
   handleDeath(address: string, reason: string): void {
     const definition = this.#supervisor.recordDeath(address)
     if (definition === undefined) return
-    // A notice from another thread may be about the previous manager's controller at the same address. Our controller
-    // would then keep running untracked, even without the Lease, so we stop it.
+    // A death notification from another thread may be about the previous manager's controller at the same address. Our
+    // controller would then keep running untracked, even without the Lease, so we stop it.
     if (this.#hasThreadPerController) this.#ctx.stopActor(address, reason)
     this.#ctx.log('controller ended', { controller: definition.name, reason })
     this.#publishStatus()

@@ -31,8 +31,8 @@ export const isProvidedByClaim = ({ status }: Pod, resource: string): boolean =>
   status?.extendedResourceClaimStatus?.requestMappings?.some(({ resourceName }) => resourceName === resource) === true
 
 /**
- * Returns the name of the ResourceClaim, which is undefined if the pod needs none. Returns an error if the claim has
- * not been created yet.
+ * Returns the name of the ResourceClaim, which is undefined if the pod needs none. For a claim from a template, it
+ * returns an error until the pod's status lists the claim.
  */
 export function resolvePodClaim(
   { metadata, status }: Pod,

@@ -8,7 +8,7 @@ import { peerFailuresMax, peerTimeoutMs } from './limits.js'
 import { rotate, UnresponsivePeers } from './peer-selection.js'
 
 interface ApiBackend {
-  /** The server replies to `reach` once its cache is at the revision, so revision 0 serves as a health check. */
+  /** The server replies to `reach` once its cache has caught up with the given revision, so revision 0 serves as a health check. */
   readonly actor: Ref<{ reach(target: { readonly revision: number }): unknown }>
   readonly at: SocketAddress
 }

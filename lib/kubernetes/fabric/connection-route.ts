@@ -1,4 +1,4 @@
-// Describes a new connection as the sockets port reports it, and the route that the fabric replies with.
+// Describes a new connection as the socket I/O layer (`socketsPort`) reports it, and the route that the fabric replies with.
 
 import type { Destination, SocketAddress, SocketsOwner } from '../../io/sockets/index.js'
 

@@ -1,8 +1,8 @@
 // Opens and closes the fabric's listeners until they match the kube-proxies' reports and the fixed addresses of the API
 // and the dashboard. A listener that cannot be opened is retried on the timer `retry`.
 //
-// The sockets port may move a listener to another port of the host (lib/io/sockets/host-port-mapping.ts). A kube-proxy is then
-// notified, because it knows the Service and can record an Event for it.
+// The socket I/O layer may move a listener to another port number on the host (lib/io/sockets/host-port-mapping.ts). A
+// kube-proxy is then notified, because it knows the Service and can record an Event for it.
 
 import { type Listener, type SocketAddress, socketsPort } from '../../io/sockets/index.js'
 import { ask, type Context, type Flow } from '../../runtime/actor/index.js'
@@ -40,7 +40,7 @@ export class ListenerReconciler {
   readonly #dependencies: ListenerReconcilerDependencies
   readonly #gate: ListenerGate
   readonly #open = new Map<string, ServiceListener>()
-  /** The addresses at which the sockets port has been told to refuse connections. */
+  /** The addresses at which the socket I/O layer (`socketsPort`) is set to refuse connections. */
   readonly #refused = new Map<string, Listener>()
   readonly #moved = new Map<string, string>()
   /** The listeners that could not be opened at the last attempt. */

@@ -17,7 +17,7 @@ export interface BuiltInDns {
   readonly supervisor: SupervisorRef
 }
 
-/** The fabric must reply just before the sockets port gives up on the connection. */
+/** The fabric must reply with a route before the socket I/O layer gives up on the connection. */
 const dashboardStartTimeoutMs = decisionTimeoutMs - 100
 /** DNS resolvers give up after this time. */
 const dnsStartTimeoutMs = 5_000

@@ -2,7 +2,7 @@
 
 const skipMs = 2_000
 
-/** Remembers for a short time which peers failed to reply, so that clients that can use another peer skip them. */
+/** Remembers for a short time which peers failed to reply, so that new connections can be routed through other peers. */
 export class UnresponsivePeers {
   readonly #skipUntilMs = new Map<string, number>()
 

@@ -1,4 +1,5 @@
-// Publishes the fabric's facts for `kabuki status`: the state of its listeners, and whether other hosts can reach them.
+// Publishes the fabric's status (its actor facts) for `kabuki status`: the state of its listeners, and whether other
+// hosts can reach them.
 
 import type { ExposureStatus } from '../../io/sockets/index.js'
 import type { Context } from '../../runtime/actor/index.js'

@@ -11,9 +11,9 @@ import type { ungatedChanges } from './ungated-changes.js'
 
 export interface Gate {
   /**
-   * With `always`, the gate can be turned on and off wherever upstream allows that. With `off`, the feature is
-   * implemented only as in the versions that enable it by default, and can be turned off there. If this is absent, the
-   * gate cannot be toggled.
+   * With `always`, the gate can be turned on and off wherever upstream allows that. With `off`, it can be turned off in
+   * the versions that enable it by default without locking it, but cannot be turned on in other versions. If this is
+   * absent, the gate cannot be toggled.
    */
   readonly switches?: 'always' | 'off'
   /** The fields that the gate enables, as `MODEL.FIELD` without the prefix `io.k8s.api.`. */
@@ -179,7 +179,10 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
   WorkloadWithJob: { fields: ['batch.v1.JobSpec.scheduling'] }
 }
 
-/** A feature that a cluster may have. A version means that version or later. Only tables name versions, and other code names features. */
+/**
+ * A feature that a cluster may have: a gate, an ungated change, or a Kubernetes version, which stands for that version
+ * or later. Only data tables should name a version. Other code checks for a gate or a change by name.
+ */
 export type Feature = GateName | keyof typeof ungatedChanges | KubernetesVersion
 
 /** The features that a cluster has. */

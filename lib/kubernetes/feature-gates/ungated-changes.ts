@@ -5,7 +5,8 @@ import type { KubernetesVersion } from './supported-versions.js'
 
 export const ungatedChanges = {
   InitRestartRulesNeedPolicy: '1.35', // An init container with restart rules needs a restart policy, like other containers.
-  TolerationComparisonsKnown: '1.35', // The error for the operators Lt and Gt lists them as supported.
+  // The toleration operators Lt and Gt are still rejected, but the error lists them among the supported values.
+  TolerationComparisonsKnown: '1.35',
   PodResizeNamesGate: '1.35', // The error for resizing a pod with pod-level resources names the feature gate.
   PodColumnPrefersError: '1.35', // The STATUS column shows a failed container in preference to a completed one.
   PodErrorsReworded: '1.36', // The errors for restart rules, resizes and claim statuses have new messages.

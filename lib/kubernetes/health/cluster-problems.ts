@@ -1,6 +1,7 @@
 // Decides whether a cluster is healthy. `kabuki status` and the dashboard both use it.
-// It finds no problems only if every component runs, every link works, every node is ready and every workload is in its desired state.
-// A running Job, a terminating pod and a cordoned node are not problems.
+//
+// It reports components that are not running, faulty links, unhealthy nodes, and workloads that are not in their
+// desired state. A running Job, a terminating pod and a cordoned node are not problems.
 
 import { machineOf } from '../../runtime/actor/index.js'
 import type { Problem } from './cluster-status.js'

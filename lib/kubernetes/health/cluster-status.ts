@@ -6,7 +6,7 @@ import type { NetworkStatus } from '../network/index.js'
 export interface ClusterStatus {
   readonly id: string
   readonly pid: number
-  readonly kubernetesVersion?: string // This is absent if an earlier release started the cluster.
+  readonly kubernetesVersion?: string // This is absent if an earlier kabuki release started the cluster.
   readonly dataDir: string
   readonly kubeconfig: string
   readonly api: string

@@ -13,7 +13,10 @@ export interface ComponentState {
   readonly facts: ActorFacts
 }
 
-/** These actors start and stop routinely, and pause with the actor that starts them. */
+/**
+ * Maps each actor that starts and stops routinely to the parent actors that can start it. Such an actor pauses together
+ * with its parent.
+ */
 const parentsByActor: Readonly<Record<string, readonly string[]>> = {
   controller: ['controller-manager'],
   container: ['containers', 'runc']

@@ -1,4 +1,5 @@
-// Suggests the flag that enables features which clients have tried to use. API servers list those features among their facts.
+// Suggests a `--kubernetes-version` if clients have tried to use features of a later version. Each API server lists
+// those features in its published status (`ActorFacts`).
 
 import type { ActorFacts } from '../../runtime/actor/index.js'
 

@@ -83,7 +83,10 @@ function ownerUid({ metadata }: TracedObject): string {
   return (owners.find(({ controller }) => controller === true) ?? owners[0])?.uid ?? ''
 }
 
-/** The worst health of an object and everything it owns. The deepest bad object wins, because it causes the others. */
+/**
+ * Returns the worst health of an object and everything it owns. A bad dependent is reported in preference to its bad
+ * owner, because it is the likely cause.
+ */
 export function worstHealthOf(item: OwnershipNode, depth = 0): WorstHealth {
   let worst: WorstHealth = { level: item.health.level, item }
   if (depth === depthMax) return worst
@@ -99,7 +102,7 @@ export function worstHealthOf(item: OwnershipNode, depth = 0): WorstHealth {
 const createdOf = ({ object }: OwnershipNode): string => String(object.metadata.creationTimestamp ?? '')
 const podReplacingKinds = new Set(['ReplicaSet', 'ReplicationController', 'StatefulSet', 'DaemonSet'])
 
-/** A failed pod or Job is kept for inspection even after it has been replaced. */
+/** Returns whether the dependent is a failed pod or Job that has been replaced and is kept only for inspection. */
 function isSuperseded(dependent: OwnershipNode, owner: OwnershipNode): boolean {
   const { kind } = owner.object
   if (kind === 'CronJob') return dependent.health.text === 'failed' && owner.owned.some(other => createdOf(other) > createdOf(dependent))

@@ -24,7 +24,7 @@ export class FieldValidator extends FieldWalker {
     return field.isErrorListFull(this.errors)
   }
 
-  /** Whether an earlier item is equal or has the same key. Each list is scanned only once. */
+  /** Returns whether an earlier item has the same key, which by default is the item itself. Each list is scanned only once. */
   isRepeated<T>(items: readonly T[], index: number, keyOf: (item: T) => unknown = item => item): boolean {
     if (index === 0) return false
     this.#firstIndexes ??= new Map()

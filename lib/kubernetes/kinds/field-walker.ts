@@ -22,7 +22,7 @@ export class FieldWalker {
     this.#segments.pop()
   }
 
-  /** Whether more has been found than will be reported, so that the rest of a list can be skipped. */
+  /** Returns whether the limit of errors or warnings has been reached, so that the rest of a list can be skipped. */
   protected isDone(): boolean {
     return false
   }

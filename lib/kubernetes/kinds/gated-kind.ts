@@ -1,4 +1,4 @@
-// Binds a kind to the feature gates of one cluster. Each function of the kind then receives those gates as its last argument.
+// Binds a kind to the feature gates of one cluster. The kind's functions that take a `gates` argument then receive those gates.
 
 import type { Gates } from '../feature-gates/index.js'
 import type { KindNames } from '../names/index.js'

@@ -31,7 +31,10 @@ export interface Kind<T extends ApiObject = ApiObject> {
   readonly verbs: readonly Verb[]
   readonly subresources: readonly Subresource[]
   readonly schemaName: string // The name of the OpenAPI model, such as `io.k8s.api.core.v1.Pod`.
-  /** For a kind that is not in the generated schemas: its own schema, which may refer to them. It is built on demand and cached. */
+  /**
+   * Returns the schema of a kind that has no generated schema. It may refer to the generated schemas, and is built on
+   * demand and cached.
+   */
   readonly schema?: () => Schema
   /** Returns the OpenAPI v3 schema to publish for the kind, if that has more detail than `schema`. The result is not cached. */
   readonly openApi?: () => Readonly<Record<string, unknown>> | undefined
@@ -60,9 +63,15 @@ export interface Kind<T extends ApiObject = ApiObject> {
 
   /** Fills in omitted fields, like upstream's versioned defaults. It runs on every decode and must be idempotent. */
   defaults(object: T, gates?: Gates): void
-  /** Fills in the defaults that are the current time. Run after `defaults`, and again before validation, then with `old` for an update. */
+  /**
+   * Fills in the fields that default to the current time. It runs after `defaults`, and again before validation. In an
+   * update, the second call also receives `old`.
+   */
   defaultTimestamps?(object: T, nowMs: number, old?: T): void
-  /** Fills in the defaults that an object stored by an earlier version lacks, before a write, so that they do not count as a change. */
+  /**
+   * Runs on the stored object before a write, and fills in the defaults that an earlier version did not set. They then
+   * do not count as a change.
+   */
   storedDefaults?(object: T): void
   /** Resets the fields that a client may not set on create, which for most kinds is the status. `beforeCreate` handles the metadata. */
   prepareForCreate(object: T, gates?: Gates): void
@@ -97,7 +106,7 @@ export interface Kind<T extends ApiObject = ApiObject> {
   warnings?(object: T, old: T | undefined, gates?: Gates): readonly string[]
   /**
    * Returns warnings about a new object as the client sent it, before `prepareForCreate` changes it. `statusWarnings`
-   * does the same for a status update.
+   * returns the warnings for a status update that has passed validation.
    */
   warningsBeforeCreate?(object: T, gates?: Gates): readonly string[]
   statusWarnings?(object: T, gates?: Gates): readonly string[]

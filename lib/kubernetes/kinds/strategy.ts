@@ -41,7 +41,7 @@ export function beforeCreate<T extends ApiObject>(kind: Kind<T>, object: T, cont
   meta.uid = context.uid
   meta.creationTimestamp = formatTime(context.nowMs)
   if (kind.generationChanged !== undefined) meta.generation = 1
-  // As in upstream, a kind that does not track generations keeps any other value that the client sent.
+  // As in upstream, a kind that does not track generations keeps a non-zero generation that the client sent.
   else if (meta.generation === 0) delete meta.generation
   if (meta.generateName && !meta.name) meta.name = generateName(meta.generateName, context.random)
   kind.defaultTimestamps?.(object, context.nowMs)

@@ -1,7 +1,8 @@
 // Validation checks that several kinds share, with upstream's error messages (pkg/apis/core/validation).
 //
-// In every version, IP addresses are checked as if upstream's StrictIPCIDRValidation gate were on, because some parsers
-// read a leading zero as octal and others ignore it. CIDRs are checked strictly only if the gate is on.
+// IPv4 addresses with leading zeros are rejected even if upstream's StrictIPCIDRValidation gate is off, because some
+// parsers read a leading zero as octal and others ignore it. CIDRs in older API fields are checked strictly only if the
+// gate is on.
 
 import { familyOf, formatIp, type Ip, ipScopeOf, isIpv4, isSameIp, parseCidr, parseIp } from '../../runtime/std/index.js'
 import {

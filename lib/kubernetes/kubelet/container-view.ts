@@ -28,7 +28,7 @@ export interface ContainerView {
   readonly run: ContainerRun | undefined
   readonly previousRun: ContainerRun | undefined // The run before `run`, which has exited.
   readonly restartCount: number
-  /** The reason why the container is not running, if there is a more specific one than that it has not started or has exited. */
+  /** The reason why the container is waiting, such as CrashLoopBackOff. This is undefined if there is no specific reason to report. */
   readonly waiting: { readonly reason: string; readonly message?: string } | undefined
   /** The operation in progress. No other operation may start until it has finished. */
   readonly pendingOperation: 'starting' | 'stopping' | undefined
@@ -125,8 +125,8 @@ export const removedForRestart = {
 }
 
 /**
- * Returns the exited run that has triggered a restart of all containers. It keeps returning it until the containers
- * have been removed.
+ * Returns the exited run that has triggered a restart of all containers, if any. The run is returned on every call
+ * until the containers have been removed.
  */
 export function findRestartAllCause(pod: Pod, views: PodView['containers']): ContainerRun | undefined {
   if (!mayRestartAll(pod.spec)) return undefined

@@ -1,9 +1,9 @@
 // Computes how long the kubelet waits before it restarts a failing container or retries an image pull. The functions
 // are pure.
 //
-// This follows client-go's `flowcontrol.Backoff` as the kubelet uses it. The first restart is immediate. The next comes
-// 10 s after the exit, and the delay doubles up to 5 min. The backoff is reset if more than 10 min have passed since
-// the last restart.
+// This follows client-go's `flowcontrol.Backoff` as the kubelet uses it. The first restart is immediate. By default the
+// next comes 10 s after the exit, and the delay doubles up to 5 min. The backoff is reset if more than twice the
+// maximum delay passes between two failures.
 
 export interface BackOffEntry {
   readonly delayMs: number

@@ -126,8 +126,8 @@ export interface Mount {
   readonly path: string
   readonly volume: string // The volume's node-wide name. It consists of the pod UID and the volume name, unless pods share the volume.
   /**
-   * The volume's name in the pod's spec. All hostPath volumes of a pod are backed by one volume, which `volumes` lists
-   * once for each of them, with its own `at`.
+   * The volume's name in the pod's spec. All hostPath volumes of a pod share one backing volume.
+   * `ContainerConfig.volumes` lists that volume once per hostPath volume, each time with its own subdirectory in `at`.
    */
   readonly of?: string
   readonly subPath?: string

@@ -32,7 +32,7 @@ interface RoutedRanges {
   readonly services: string
 }
 
-/** These match the defaults of kind. */
+/** These match the defaults of kind (Kubernetes in Docker). */
 export const routedRanges: RoutedRanges = { pods: '10.244.0.0/16', services: '10.96.0.0/16' }
 /** The range of the device that connects a network namespace to the outside. */
 export const uplinkRange = '10.0.2.0/24'
@@ -96,7 +96,7 @@ const prefixesOf = (serviceCidrs: string, ipv4Prefix: string, net: number): read
 export const nodePrefixes = (serviceCidrs: string, ipv4Prefix: string, index: number): readonly string[] =>
   prefixesOf(serviceCidrs, ipv4Prefix, index + 1)
 
-/** The built-in DNS server is in the /24 below the first node's. */
+/** Returns the address of the built-in DNS server, which is in the subnet just before that of the first node. */
 export const dnsAddress = (config: AddressConfig, serviceCidrs: string): string =>
   addressIn(nodePrefixes(serviceCidrs, nodePrefix(config, -1), -1)[0] as string, dnsIndex)
 

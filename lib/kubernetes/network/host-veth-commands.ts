@@ -12,7 +12,10 @@ import { overlaps, standInPrefix, standInRange } from './multi-machine-ranges.js
 /** The name has the same prefix as the links of pods, so the same rules apply to it, including NetworkPolicies. */
 export const hostLinkName = 'podhost'
 const hostEnd = 'kabuki0'
-/** The source address of the host's programs. A cluster with real containers has no second member, so this range is free. */
+/**
+ * The source address of the host's programs. It comes from the range of a second kabuki process, which a cluster with
+ * real containers never has.
+ */
 const hostAddress = `${standInPrefix(1)}.0.2`
 const controlAddress = `${standInPrefix(0)}.0.1`
 // Pod links use the same options in lib/containers/pod-network/routes.ts.

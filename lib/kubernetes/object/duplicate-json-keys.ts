@@ -39,7 +39,7 @@ function countKeys(value: unknown): number {
   return count
 }
 
-/** Returns the path of each duplicate key once, in the order of the second occurrences. */
+/** Returns the distinct paths of up to `duplicatesMax` duplicate keys, in the order of the second occurrences. */
 export const findDuplicateFields = (text: string): string[] => {
   const found: string[] = []
   visitNames(text, (path, isDuplicate) => {

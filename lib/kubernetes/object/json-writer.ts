@@ -48,7 +48,10 @@ export class JsonWriter {
     this.#copy(head)
   }
 
-  /** Writes a member of the open object, unless the value is undefined. `maps` is the index of the open object. */
+  /**
+   * Writes a member of the open object, unless the value is undefined. `maps` describes which values within the open
+   * object are maps.
+   */
   member(name: string, value: unknown, maps?: MapIndex): void {
     if (value === undefined) return
     if (this.#bytes[this.#length - 1] !== openBrace) this.#byte(comma)

@@ -95,7 +95,7 @@ const compareObjects = (
 
 /** Returns the entries of a new object, whose creator owns all its fields. */
 function firstEntries(object: ApiObject, manager: FieldManager, typed: ObjectSchemaRef): ManagedFieldsEntry[] {
-  // Fields that Go always writes, as null or empty, count as changed instead of added.
+  // A field that Go always writes is compared with its zero value, so the creator owns it only where it differs from that value.
   const gained = ownableFields(compareObjects({}, object, typed, skippedWith(manager.reset ?? emptySet).onCreate).changed)
   return isEmptySet(gained) ? [] : [entryOf(manager, 'Update', gained)]
 }
@@ -124,7 +124,7 @@ export function withoutLostFields(entry: ManagedFieldsEntry, lost: FieldSet): Ma
   return isEmptySet(fieldsV1) ? [] : [fieldsV1 === entry.fieldsV1 ? entry : { ...entry, fieldsV1 }]
 }
 
-/** `fieldsV1` has to be ordered. */
+/** `fieldsV1` must already be in the order of `sortFieldSet`. */
 export function entryOf(manager: FieldManager, operation: 'Apply' | 'Update', fieldsV1: FieldSet): ManagedFieldsEntry {
   const { apiVersion, time, subresource } = manager
   const entry: ManagedFieldsEntry = { manager: manager.manager, operation, apiVersion, time, fieldsType: 'FieldsV1', fieldsV1 }
@@ -196,8 +196,8 @@ function capUpdateEntries(entries: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
 }
 
 /**
- * Returns the entries to use when a client's update includes managedFields. Valid entries replace the live ones, `[{}]`
- * clears them, and invalid entries are ignored.
+ * Returns the entries to use when a client's update includes managedFields. The requested entries replace the live
+ * ones, and `[]` or `[{}]` clears them. If any requested entry is invalid, the live entries are kept.
  */
 export function resolveRequestedEntries(requested: ManagedFieldsEntry[] | undefined, live: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
   if (requested === undefined || deepEqual(requested, live)) return live

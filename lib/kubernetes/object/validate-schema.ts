@@ -1,11 +1,13 @@
 // Validates an object against its schema, as upstream's decoder does between reading a request and admission.
 //
-// The returned object contains only known fields with the right types, has no nulls, and has its quantities, times and
-// bytes in canonical form. An object that already meets this is returned as is, after one check of each field. Required
-// fields, defaults, names and enumerations are left to the kind's own validation.
+// Apart from values that hold arbitrary JSON, the returned object contains only known, non-null fields with the right
+// types, and has its quantities, times and bytes in canonical form. An object that already meets this is usually
+// returned as is, after one check of each field. Required fields, defaults, names and enumerations are left to the
+// kind's own validation.
 //
-// The messages are those of Go's encoding/json and sigs.k8s.io/json. Information that was lost in parsing cannot be
-// checked: 1.0 and 1e0 pass as the integer 1, which Go rejects, and integers beyond 2^53 may have lost digits.
+// The messages are those of Go's encoding/json and sigs.k8s.io/json. Numbers are treated differently from Go in two
+// ways. 1.0 and 1e0 pass as the integer 1, because parsing loses the difference. An integer beyond 2^53, which is
+// parsed as a bigint, is rejected.
 
 import type { Schema, Schemas } from './schema.js'
 import {

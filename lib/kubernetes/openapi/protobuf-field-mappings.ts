@@ -1,7 +1,7 @@
 // Maps the elements of OpenAPI v2 and v3 documents to the fields of protobuf messages.
 //
 // The numbers and names are those of google/gnostic-models (openapiv2/OpenAPIv2.proto, openapiv3/OpenAPIv3.proto). Only
-// the elements that Kubernetes documents use are covered, and any other element fails the build.
+// the elements that Kubernetes documents use are covered, and the encoder throws on any other element.
 
 /**
  * A scalar (`string`, `bool`, `int64` or `double`), `any` for a value that is stored as YAML, or the name of a message.

@@ -6,7 +6,7 @@
 // - Pods are also named after their address (`10-1-2-3.namespace.pod.cluster.local`).
 // - A `_port._protocol.` prefix selects the SRV records of a port.
 // - An ExternalName is a CNAME, which is followed if it points into the cluster.
-// - Names outside the cluster do not exist, unless the port forwards the query.
+// - Names outside the cluster, except the host alias, get NXDOMAIN. The caller may forward those queries.
 //
 // NXDOMAIN means that nothing exists at or below a name (RFC 8020). A name that only has children therefore exists,
 // without records.

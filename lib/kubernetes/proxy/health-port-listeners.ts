@@ -1,4 +1,4 @@
-// Manages the node ports on which a kube-proxy responds itself: the `healthCheckNodePort` of Services, and its own
+// Manages the TCP ports on which a kube-proxy itself responds: the `healthCheckNodePort` of Services, and its own
 // health and metrics ports.
 //
 // Once the desired ports stop changing, exactly those ports are open. A port that cannot be opened is retried.
@@ -22,8 +22,8 @@ export class ServedPorts {
   }
 
   /**
-   * Assigns a port to `owner`, which is a Service's namespace/name or one of the kube-proxy's own endpoints. An
-   * undefined port releases the owner's port.
+   * Assigns a port to `owner`, which is a Service's namespace/name, `healthz` or `metrics`. An undefined port releases
+   * the owner's port.
    */
   set(owner: string, port: number | undefined): void {
     for (const [existingPort, existingOwner] of this.#desired)

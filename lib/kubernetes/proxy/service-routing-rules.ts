@@ -29,7 +29,7 @@ export interface ServiceListener extends Listener {
   /** Whether Kubernetes guarantees this exact port on the host, as it does for NodePorts and external IPs. */
   readonly promised: boolean
   /**
-   * Set if connections must be refused explicitly. The listener has no backend, and the system refuses connections by
+   * Set if the listener has no backend and connections must be refused explicitly. The operating system refuses them by
    * itself only on loopback addresses.
    */
   readonly isRefused?: true
@@ -53,7 +53,7 @@ export const serviceNameLabel = 'kubernetes.io/service-name'
 const otherProxyLabel = 'service.kubernetes.io/service-proxy-name'
 const headlessLabel = 'service.kubernetes.io/headless'
 const affinitySecondsDefault = 10_800
-/** Every change of these endpoints is reported to the fabric by every node. */
+/** Limits the endpoints that a listener lists as `backends`, because every node reports each change of them to the fabric. */
 const backendsMax = 16
 
 export const ruleName = ({ transport, address, port }: Listener): string => `${transport} ${joinHostPort(address, port)}`
@@ -192,8 +192,8 @@ export const hasZoneHints = ({ endpoints }: EndpointSlice): boolean =>
   endpoints?.some(({ hints }) => hints?.forZones !== undefined) === true
 
 /**
- * Returns the endpoints that are hinted for this node, or else for its zone. Returns all endpoints if some have no
- * hints or none matches.
+ * Returns the ready endpoints that are hinted for this node, or else for its zone. Returns all endpoints if a ready one
+ * has no hints or none matches.
  */
 function applyTopologyHints(candidates: readonly Candidate[], { node, zone = '' }: ProxyNodeView): readonly Candidate[] {
   const ready = candidates.filter(candidate => candidate.ready)

@@ -9,7 +9,10 @@ import type { Diagnosis } from './framework/diagnosis.js'
 import type { NodeFacts } from './framework/node-info.js'
 import type { PodInfo } from './framework/pod-info.js'
 
-/** Returns undefined if the pod needs no devices, or if all of them are already reserved for it. */
+/**
+ * Returns undefined if the pod needs no devices, if none can be chosen, or if all are already reserved for it and have
+ * no binding conditions.
+ */
 export function reserveDevices({ devices, gates }: Cluster, pod: PodInfo, node: NodeFacts, timeoutMs: number): DeviceBinding | undefined {
   if (pod.pod.spec.resourceClaims === undefined && devices.classesFor(pod).length === 0) return undefined
   const claims = devices.claimsOf(pod.pod)

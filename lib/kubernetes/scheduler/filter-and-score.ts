@@ -1,4 +1,4 @@
-// Filters and scores the nodes for one pod. The functions are pure, except that ties are broken at random.
+// Filters and scores the nodes for one pod, without any I/O. Ties are broken at random.
 
 import type { Random } from '../../runtime/std/index.js'
 import type { Cluster } from './cache/cluster.js'

@@ -129,7 +129,8 @@ function startMs({ pod }: PodInfo): number {
 
 /**
  * Implements upstream's pickOneNodeForPreemption. It prefers, in order: the fewest budget violations, the lowest
- * highest victim priority, the smallest sum of priorities, the fewest victims, and the most recently started victims.
+ * priority of the most important victim, the smallest sum of priorities, the fewest victims, and the most recently
+ * started victims.
  */
 function pickCandidate(candidates: readonly PreemptionCandidate[]): PreemptionCandidate | undefined {
   const priorityShift = 2 ** 31 // This makes all priorities positive, so that fewer victims also give a smaller sum.

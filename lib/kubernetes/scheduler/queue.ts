@@ -154,7 +154,10 @@ export class SchedulingQueue {
     return this.#ready.size > 0 || this.#backOff.size > 0 || this.dueMs() <= nowMs
   }
 
-  /** Returns the time at which the next waiting pod becomes available without any event, or Infinity if there is none. */
+  /**
+   * Returns the time at which the next error back-off ends or the next unschedulable pod times out, or Infinity if
+   * there is neither.
+   */
   dueMs(): number {
     let dueMs = this.#errorBackOff.peek()?.dueMs ?? Number.POSITIVE_INFINITY
     for (const entry of this.#unschedulable) {

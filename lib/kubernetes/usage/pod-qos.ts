@@ -8,7 +8,7 @@ export type QosClass = 'Guaranteed' | 'Burstable' | 'BestEffort'
 
 /**
  * A pod is Guaranteed if every container has CPU and memory limits that equal its requests. It is BestEffort if no
- * container has a request or limit for either.
+ * container has a request or limit for either. Pod-level resources, if set, replace those of the containers.
  */
 export function computeQosClass(spec: PodSpecLike): QosClass {
   const requirements =

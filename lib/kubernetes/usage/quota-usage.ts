@@ -199,8 +199,8 @@ function hasCrossNamespaceAffinity({ affinity }: PodSpecLike): boolean {
 const mandatoryResources = ['cpu', 'memory'].flatMap(name => [name, `limits.${name}`, `requests.${name}`])
 
 /**
- * If a quota limits CPU or memory, every container must specify that resource. Returns a message that lists the
- * containers that do not, or undefined if all do.
+ * If a quota limits CPU or memory, every container must specify that resource, unless the pod has pod-level resources.
+ * Returns a message that lists the containers that break this rule, or undefined if none does.
  */
 export function describeMissingResources({ spec }: PodLike, limited: readonly string[]): string | undefined {
   const required = mandatoryResources.filter(name => limited.includes(name)).sort()

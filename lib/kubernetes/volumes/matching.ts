@@ -1,5 +1,5 @@
-// Chooses a volume for a claim, like upstream's `FindMatchingVolume`. A volume that is pre-bound to the claim wins, and
-// otherwise the smallest suitable one.
+// Chooses a volume for a claim, like upstream's `FindMatchingVolume`. A volume that is pre-bound to the claim wins.
+// Otherwise the suitable volume with the fewest access modes wins, and then the smallest.
 
 import type { PersistentVolume, PersistentVolumeClaim } from '../kinds/index.js'
 import { compareQuantities, matchesLabels, type Quantity, quantity, selectorOf } from '../object/index.js'

@@ -6,7 +6,10 @@
 import { parseYamlTrees, type ScalarNode, type YamlNode } from './parser.js'
 import { readYamlDocuments, type YamlDocument } from './yaml-to-data.js'
 
-/** Returns the values of all non-empty documents. For invalid input, it throws an error with the reason and the line. */
+/**
+ * Returns the values of all non-empty documents. For invalid input, it throws an error with the reason and, where it is
+ * known, the line.
+ */
 export const readDocuments = (text: string): readonly unknown[] => readNonEmptyDocuments(text).map(({ value }) => value)
 
 /**

@@ -17,7 +17,7 @@ export interface YamlDocument {
   readonly duplicates: string | undefined
 }
 
-/** Reads the first document. For invalid input, it throws an error with the reason and the line. */
+/** Reads the first document. For invalid input, it throws an error with the reason and, where it is known, the line. */
 export function readYaml(text: string, dialect: YamlDialect = 'file'): YamlDocument {
   const [first] = readYamlDocuments(text, dialect)
   return first ?? { value: null, duplicates: undefined }

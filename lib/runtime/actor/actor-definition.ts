@@ -37,10 +37,11 @@ export type StreamName<P> = { [K in keyof P & string]: Reply<P, K> extends Strea
  * Why a request failed. `definite` guarantees that it has had no effect and never will. Otherwise it may have.
  *
  * - `timeout`, `cancelled`: no response in time; indefinite.
- * - `overloaded`, `unreachable`: rejected before it was handled; definite. `unsendable`: its body is not plain data; definite.
+ * - `overloaded`, `unreachable`: rejected before it was handled; definite. `unsendable`: its body is not plain data;
+ *   definite.
  * - `down`: the callee died; definite if it had not begun to handle the request.
  * - `internal`: a guarded handler threw; indefinite.
- * - anything else: the callee's own `reject`; definite.
+ * - the callee's own codes: definite from `reject`, indefinite from `failIndefinitely`.
  */
 export interface Failure {
   readonly code: string
@@ -135,7 +136,8 @@ export interface SpawnOptions {
 
 /**
  * The interface through which an actor acts during a turn. Its methods record effects, which the host performs in order
- * after the handler returns. If the handler throws, nothing is sent and the actor fails.
+ * after the handler returns. If the handler throws, its messages are not sent, and the actor fails unless it is
+ * `guarded`.
  */
 export interface Context<P, T extends string = never> {
   readonly self: Ref<P>
@@ -181,7 +183,7 @@ export interface FlowHandle {
 /** The context of a message handler, which can also defer its reply or produce a stream. */
 export interface HandlerContext<P, T extends string, V> extends Context<P, T> {
   readonly from: string // The sender's address.
-  /** The time remaining until the caller's timeout. It is Infinity for a message sent with `tell`. */
+  /** The time that remained until the caller's timeout when handling started. It is Infinity for `tell` and `open`. */
   readonly leftMs: number
   defer(): DeferredReply<V>
   stream(): Sink<V extends Stream<infer I> ? I : never>

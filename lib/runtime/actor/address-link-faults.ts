@@ -4,7 +4,7 @@
 
 import type { LinkCondition } from './link-condition.js'
 
-/** The end of a link that is on no machine, such as the host, the DNS server or the internet. */
+/** Stands for a link end that is on none of the cluster's machines, such as the host, the DNS server or the internet. */
 export const outside = '(outside)'
 /** In a rule, this stands for every end that is not one of the rule's targets. */
 export const allOthers = '*'

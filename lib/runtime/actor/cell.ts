@@ -40,7 +40,7 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
   readonly #outgoingStreams: OutgoingStreams
   readonly #flows: FlowRunner
   readonly #undoLog = new TurnUndoLog()
-  /** This is called after every batch, so the closure is allocated only once. */
+  /** The `settled` hook runs after every batch, so this closure is allocated once and reused. */
   readonly #callSettledHook = (): void => this.actor.settled?.(this.#ctx, this.#state)
 
   constructor(address: string, actor: AnyActor, incarnation: number, clocks: Clocks, random: Random) {

@@ -1,5 +1,5 @@
-// A volume is the disk storage of one actor, on either host. It holds a segmented journal, which `ctx.save` appends to,
-// and a few files.
+// A volume is the real or simulated disk storage of one actor. It holds a segmented journal, which `ctx.save` appends
+// to, and a few files.
 
 export interface JournalSegment {
   readonly sequence: number // Segments are numbered upwards from 1.

@@ -40,7 +40,7 @@ export interface DispatcherHost extends Clocks {
   readonly shouldDivert?: ((envelope: Envelope) => boolean) | undefined
   nextIncarnation(): number
   random(address: string): Random
-  /** Sends an envelope to another thread or to a port. Returns false if the link is full. */
+  /** Sends an envelope that the dispatcher does not deliver itself, usually to another thread. Returns false if the link is full. */
   send(envelope: Envelope): boolean
   /**
    * Appends to an actor's journal and syncs it. A segment number above the latest one starts a new segment. Returns

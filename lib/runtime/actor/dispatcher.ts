@@ -156,7 +156,7 @@ export class Dispatcher implements RouterOwner {
     return this.#runQueue.isEmpty
   }
 
-  /** Fires the timers that are due by `byMs`, earliest first. */
+  /** Fires the timers that are due by `byMs`, earliest first, up to `firingsPerWakeMax` of them. */
   fireDueTimers(clock: Clock, byMs: number): void {
     for (let fired = 0; fired < firingsPerWakeMax; fired++) {
       const entry = this.#wakeups.firstDue(clock, byMs)

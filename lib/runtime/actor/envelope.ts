@@ -47,6 +47,7 @@ export interface Envelope {
    * - `ask`, `open`: the remaining timeout in ms, or 0 for no timeout.
    * - `items`, `end`: the number of items sent before this envelope.
    * - `credit`: the number of items that the consumer has read so far.
+   * - `lost`: the ID of the last request that the receiver had sent.
    */
   readonly count: number
   /**
@@ -96,7 +97,7 @@ export const machineOf = (address: string): string => {
   return slash < 0 ? address : address.slice(0, slash)
 }
 
-/** `machine/actor:port` is the address of a port; its owner is `machine/actor`. */
+/** An I/O port has the address `machine/actor:port`, and its owner is `machine/actor`. */
 export const ownerOf = (address: string): string => {
   const colon = address.indexOf(':')
   return colon < 0 ? address : address.slice(0, colon)

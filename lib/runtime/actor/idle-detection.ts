@@ -8,7 +8,7 @@ import type { Cell } from './cell.js'
 import { isPort } from './envelope.js'
 import type { Clocks, Wait } from './pending-deadlines.js'
 
-/** A short wait, which is probably a retry or a poll, or a request to a port, which may respond at any moment. */
+/** Either a short wait, which is probably a retry or a poll, or a request to an I/O port, which may reply at any moment. */
 export interface BriefWait {
   readonly address: string
   /** The timer's name, or empty for other waits. */
@@ -26,7 +26,7 @@ export interface Activity {
 }
 
 const briefWaitMsMax = 500
-/** A port that has not replied within this time is assumed to be waiting for something outside the cluster. */
+/** An I/O port that has not replied within this time is assumed to be waiting for something outside the cluster. */
 const portWaitMsMax = 1_000
 
 export class ActivityInspector {

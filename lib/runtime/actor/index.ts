@@ -1,5 +1,5 @@
-// The core of the actor runtime, which both hosts share. It defines what an actor is, and contains the cell, the
-// dispatcher and streams. No other code calls an actor's handlers.
+// The core of the actor runtime, which worker threads and the simulator share. It defines what an actor is, and
+// contains the cell, the dispatcher and streams. No other code calls an actor's handlers.
 
 export {
   type Actor,

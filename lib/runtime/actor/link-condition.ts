@@ -1,7 +1,8 @@
-// Describes the faults on the network link from one machine to another. They have the same meaning on both hosts.
+// Describes the faults on the network link from one machine to another. They mean the same on worker threads and in the
+// simulator.
 //
 // Supervision messages can only be delayed, as if they were retransmitted until they arrive. On a cut link they wait
-// until it is healed.
+// until it is healed, except that an actor's death is reported after `failureDetectionMs`.
 
 import type { Random } from '../std/index.js'
 import type { Envelope } from './envelope.js'

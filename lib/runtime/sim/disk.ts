@@ -1,6 +1,6 @@
 // Simulates the disk of a machine. Each actor has its own volume, and disk faults affect all volumes of the machine.
 //
-// Synced data never changes unless `corrupt` or `loseFiles` is called. After a power loss, any part of the unsynced
+// Only `corrupt`, `corruptJournal` and `loseFiles` damage synced data. After a power loss, any part of the unsynced
 // data may survive. Whole sectors in the middle of it may be lost and read as zeros.
 
 import { corruptByte, type DiskCondition, type JournalMark, type JournalSegment, sectorBytes } from '../actor/index.js'
@@ -35,7 +35,7 @@ export class MachineDisk {
   delayMs = 0 // This is added to the duration of a sync.
   full = false
   failShare = 0 // The fraction of syncs that fail.
-  tearsOnPowerLoss = false // If set, the next power loss tears the write in progress instead of losing all of it.
+  tearsOnPowerLoss = false // If set, the next power loss always tears the write in progress. Otherwise it does so only sometimes.
 
   constructor(options: DiskOptions, random: Random) {
     this.#options = options

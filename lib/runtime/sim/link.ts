@@ -59,8 +59,8 @@ export class MachineLink {
 }
 
 /**
- * Returns whether an envelope starts an exchange. A full link rejects only these, because they limit the number of all
- * other envelopes.
+ * Returns whether an envelope starts an exchange. A full link rejects only these envelopes, which also bounds the
+ * replies and stream messages that they cause.
  */
 export function isUserMessage(envelope: Envelope): boolean {
   return envelope.kind === 'tell' || envelope.kind === 'ask' || envelope.kind === 'open'

@@ -11,7 +11,7 @@ import { InjectionLog, pickStable } from './fault-injection.js'
 import { rootMachine, type World } from './world.js'
 import { healWorld, injectChange, type WorldChange } from './world-change.js'
 
-/** The kinds of fault that the nemesis can inject. All except `corrupt` and `loseFiles` are temporary. */
+/** The kinds of fault that the nemesis can inject. All except `jump`, `corrupt` and `loseFiles` are temporary. */
 export const nemesisFaultKinds = [
   'crashActor',
   'crashThread',
@@ -284,7 +284,7 @@ export class Nemesis {
         }
       case 'pauseMachine':
         return singleFault({ fault: 'pauseMachine', machine }, { fault: 'resumeMachine', machine })
-      case 'drift': // The clock is either slightly off or up to ten times slower, which makes leases and timeouts unreliable.
+      case 'drift': // The clock is either off by up to 20% or up to ten times slower, which makes leases and timeouts unreliable.
         return singleFault(
           { fault: 'drift', machine, rate: roll < 0.5 ? 0.8 + 0.8 * roll : 0.1 ** (2 * roll - 1) },
           { fault: 'drift', machine, rate: 1 }

@@ -24,7 +24,7 @@ const slowDeliveryShare = 0.01 // The share of deliveries between machines that 
 
 export interface NetworkHooks {
   isRunning(address: string): boolean
-  /** Called for a message that will never be handled. */
+  /** Called for a message that the network has lost. */
   readonly lost: ((envelope: Envelope) => void) | undefined
   readonly onSend?: WorldObserver['onSend']
 }

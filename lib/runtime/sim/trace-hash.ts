@@ -14,13 +14,13 @@ export interface LogRecord {
 
 export type LogListener = (record: LogRecord) => void
 
-/** Is notified when actors publish facts or exit. Unlike a world observer, it adds no cost per message. */
+/** Receives a call when an actor publishes facts or exits. Unlike a world observer, it adds no cost per message. */
 export interface SimActorListener {
   onFactsPublished(address: string, facts: ActorFacts): void
   onActorExited(address: string, reason: string): void
 }
 
-const cachedHashesMax = 65536 // The most hashes of addresses and message names to cache.
+const cachedHashesMax = 65536 // The maximum number of cached hashes of addresses, message names and other short strings.
 
 export class SimTrace {
   actorListener: SimActorListener | undefined

@@ -1,5 +1,5 @@
 // A `WorldChange` is a value that describes one change to the threads, network, clocks or disks of a simulated world.
-// Each change that persists has a counterpart that undoes it, and `heal` undoes them all.
+// `healWorld` ends all ongoing faults, but clock jumps and damage to data are permanent.
 //
 // This is the simulator's low-level mechanism. The nemesis generates random changes, and the faults that users request
 // (lib/faults) are implemented with them. The discriminant is named `fault` because it is part of the released JSON

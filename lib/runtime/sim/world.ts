@@ -30,7 +30,7 @@ import { powerLostReason, ThreadExitNotifier } from './thread-exit-notifier.js'
 import { Timeline } from './timeline.js'
 import { type LogListener, SimTrace } from './trace-hash.js'
 
-/** The services available to a simulated port. They are valid until the port's thread exits. */
+/** The services available to a simulated I/O port. They are valid until the port's thread exits. */
 export interface SimPortServices {
   readonly random: Random
   readonly world: World
@@ -54,14 +54,17 @@ export interface MessagePassingOptions {
   readonly wireCopy?: (body: unknown) => unknown
   /** The fraction of seeds in which all bodies between threads are copied with `wireCopy` and frozen. The default is 0.1. */
   readonly wireCopyShare?: number
-  /** The share of seeds in which bodies are frozen. The other seeds pass them unchanged, which is fastest. Default: 0.2. */
+  /**
+   * The share of seeds in which bodies are frozen without `wireCopy`. The default is 0.2. Seeds in neither share pass
+   * bodies unchanged, which is fastest.
+   */
   readonly freezeShare?: number
 }
 
 export interface WorldOptions {
   readonly seed: number
   readonly messagePassing?: MessagePassingOptions
-  /** The port implementations, by kind. A world has no built-in ports. */
+  /** The implementations of the actors' I/O ports, by kind. A world has no built-in ones. */
   readonly ports?: Readonly<Record<string, SimPortFactory>>
   readonly network?: Partial<NetworkOptions>
   readonly disk?: Partial<DiskOptions>

@@ -34,7 +34,7 @@ export function formatWrappedList(heading: string, items: readonly string[], wid
 /** Formats a count with its noun, such as `1 fault` or `2 faults`. */
 export const formatCount = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 
-/** The first `max` lines, and then a line such as `and 3 more`, followed by `hint`. */
+/** Returns the first `max` lines. If there are more, it adds a line such as `and 3 more`, followed by `hint`. */
 export const firstLines = (lines: readonly string[], max: number, hint = ''): readonly string[] =>
   lines.length <= max ? lines : [...lines.slice(0, max), `and ${lines.length - max} more${hint}`]
 

@@ -66,7 +66,10 @@ export class SupervisedChildren {
     for (const address of [...this.#byAddress.keys()].reverse()) this.#ctx.stopActor(address, reason)
   }
 
-  /** Adds a child if its address is free. The child starts at once, unless it is held or starts on demand. */
+  /**
+   * Adds a child if its address is free. The child starts at once, unless it starts on demand, or is held and
+   * `ignoresHold` is not set.
+   */
   add(spec: ChildSpec, { ignoresHold = false } = {}): void {
     if (this.#isStopping || this.#byAddress.has(spec.address)) return
     const child = new Child(this.#ctx, spec)

@@ -24,7 +24,7 @@ export interface ThreadDirectory {
   journalOpened(address: string, directory: string, synced: SharedArrayBuffer): Promise<void>
   /** Once the thread has exited, returns the reason and the actors that died with it. */
   epitaph(thread: number): Promise<ThreadExit>
-  /** Passes the value to the ports of all threads, including threads that start later. */
+  /** Passes the value to the I/O ports of all threads, including threads that start later. */
   publish(name: string, value: unknown): Promise<void>
   /** Pauses or resumes a child actor that has its own thread. The pause ends if the parent exits. */
   setChildPaused(address: string, isPaused: boolean): Promise<void>
@@ -76,7 +76,10 @@ export interface ThreadReport {
   readonly externalBytes: number
 }
 
-/** The size of the control block, an array of 32-bit words that each thread shares with the main thread. The indexes follow. */
+/**
+ * The size of the control block, an array of 32-bit words that each thread shares with the main thread. The slot
+ * constants below index it.
+ */
 export const controlBytes = 32
 export const pauseSlot = 0 // The main thread writes 1 here to pause the thread before its next turn, or 2 to make it exit.
 export const parkedSlot = 1 // This word is 1 while the thread is paused.

@@ -1,4 +1,4 @@
-// Defines the services that a thread offers to its real (not simulated) ports, and how each kind of port is loaded.
+// Defines the services that a thread offers to its real (not simulated) I/O ports, and how each kind of port is loaded.
 
 import type { PortFactory } from '../actor/index.js'
 import type { PauseChange } from './between-turn-checks.js'
@@ -23,7 +23,7 @@ export interface PortServices {
   /** Memory that the ports of all threads share. The runtime neither reads nor writes it. */
   readonly portMemory: SharedArrayBuffer
   readonly clock: ClusterClock
-  /** Cluster time on this machine's clock, which a fault may have skewed. */
+  /** Returns the cluster time on the given machine's clock, which a fault may have skewed. */
   clusterMsOf(machine: string): number
   readonly directory: Pick<ThreadDirectory, 'publish' | 'recollect' | 'setChildPaused'>
   log(address: string, event: string, fields: Readonly<Record<string, unknown>>): void

@@ -27,7 +27,7 @@ export interface RuntimeOptions {
   readonly isTraced?: boolean
 }
 
-/** The runtime has no built-in ports. The code that starts it supplies them. */
+/** The runtime has no built-in I/O ports. The code that starts it supplies them. */
 export interface HostPorts {
   /** The ports of the main thread. A worker passes the same function to `runWorker`. */
   readonly portsOf: (catalog: ActorCatalog) => PortTable

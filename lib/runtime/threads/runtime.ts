@@ -143,7 +143,7 @@ export class Runtime implements ThreadDirectory {
     return outcome
   }
 
-  /** Puts a message into the mailbox of a main-thread actor, that is, a supervisor. */
+  /** Puts a message into the mailbox of a main-thread actor, such as a supervisor. */
   deliver(envelope: Envelope): void {
     this.#main.accept(envelope)
   }
@@ -202,7 +202,7 @@ export class Runtime implements ThreadDirectory {
 
   // Threads -----------------------------------------------------------------------------------------
 
-  /** Kills the thread and all its actors at once. Returns false if there is no such thread. */
+  /** Kills a worker thread and all its actors at once. Returns false if no worker thread has this name. */
   async killThread(name: string, reason: string): Promise<boolean> {
     const handle = this.where.named(name)
     if (handle?.worker === undefined) return false

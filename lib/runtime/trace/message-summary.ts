@@ -1,6 +1,7 @@
 // Summarizes a message in one readable line, which shows its scalar fields and abbreviates nested values.
 //
-// Traces are shared with other people, so a summary never contains a password, private key or token.
+// Traces are shared with other people, so a summary hides the fields whose names suggest a password, token, secret or
+// PEM data.
 
 import { summarizeRaftBatch } from './raft-summary.js'
 import { summarizeWatchEvents } from './watch-event-summary.js'
@@ -46,7 +47,10 @@ function formatLiteralFields(fields: Fields, depth: number): string {
   return [...parts, ...(names.length > fieldsMax ? ['…'] : [])].join(', ')
 }
 
-/** Returns the method and path. For a request over HTTP, it adds the user agent and the request ID. */
+/**
+ * Returns the method and path. For a request over HTTP, it adds the user agent and the request ID. A request with
+ * `heads: 'tied'` gets `ownershipOnlySuffix` instead.
+ */
 function summarizeRequest({ method, path, id, headers, heads }: Request): string {
   const requestLine = `${method} ${path}`
   if (heads === 'tied') return truncate(requestLine, summaryLengthMax - ownershipOnlySuffix.length) + ownershipOnlySuffix

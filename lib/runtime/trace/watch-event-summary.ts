@@ -1,6 +1,6 @@
 // Formats and parses one-line summaries of Kubernetes watch events, such as `revision 43: MODIFIED Pod default/web-1`.
 
-const bytesMax = 64 << 10 // A larger chunk is the initial state of a watch. It is not parsed, and only its size is shown.
+const bytesMax = 64 << 10 // A larger chunk, such as the initial state of a watch, is not parsed. Only its size is shown.
 const eventsMax = 3 // How many events of one message are described.
 
 interface WatchEvent {

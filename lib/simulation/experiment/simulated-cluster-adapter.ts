@@ -71,7 +71,10 @@ export class SimulatedHost implements ExperimentHost {
   readonly #nodes: readonly string[]
   /** The last stored version of each object, by key. */
   readonly #objects = new Map<string, TracedObject>()
-  /** The nodes that were killed as a whole. Containers are simulated by their kubelet, but outlive a fault that hits it alone. */
+  /**
+   * The nodes that were killed as a whole. A kubelet simulates its containers, but they count as running if only the
+   * kubelet was stopped.
+   */
   readonly #killedNodes = new Set<string>()
   readonly #apiserverCount: number
   readonly #calls: SimulatedCalls

@@ -1,4 +1,5 @@
-// Copies a message body through the codec that threads use, because packing changes some values.
+// Copies a message body through the codec that real threads use, so that a simulation sees the same changes that
+// encoding makes to some values.
 
 import { Codec } from '../../runtime/threads/links/codec.js'
 

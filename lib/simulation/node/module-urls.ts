@@ -3,7 +3,7 @@
 const isBundle = import.meta.url.includes('/bundle/')
 
 export const seedModuleUrlOf = (target: 'cluster' | 'store'): string => new URL(`./${target}-seed.js`, import.meta.url).href
-/** Returns a module URL for a user's system: its compiled text plus the function that runs its seeds. */
+/** Returns the URL of a module that holds the compiled code of a user's actor system and the function that runs its seeds. */
 export function systemSeedModuleUrlOf(compiled: string): string {
   const seeds = JSON.stringify(new URL('./system-seed.js', import.meta.url).href)
   const text = `${compiled}import { seedsOf } from ${seeds}\nexport const runSeed = seedsOf({ files })\n`

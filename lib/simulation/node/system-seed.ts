@@ -1,4 +1,5 @@
-// Runs one seed of a user's system in a thread pool. Its caller is a module generated from the user's file (see module-urls.ts).
+// Runs one seed of a user's actor system in a thread pool. Its caller is a module generated from the user's file (see
+// `module-urls.ts`).
 
 import { supervisorOf } from '../../../actors/supervisor.js'
 import type { LogRecord } from '../../runtime/sim/index.js'
@@ -17,9 +18,9 @@ export interface SystemSeedResult extends RunVerdict, HandlerCoverage {
   /** The violation that the run found, if any, and the time at which it occurred. */
   readonly failure: RunFailure | undefined
   readonly strikes: readonly Strike[]
-  /** A description of what each step did. It is absent if the run has no steps. */
+  /** A description of what each planned fault step (`options.steps`) did. It is absent if the run has no such steps. */
   readonly story?: readonly StoryLine[]
-  /** The number of steps whose events never occurred. */
+  /** The number of planned fault steps whose triggering events never occurred. */
   readonly stepsMissed?: number
   readonly operations: number
   /** Whether the watchdog aborted the run. Repeating such a run would hang for just as long. */

@@ -1,4 +1,4 @@
-// The browser worker that simulates a user's system. The supervisor is the only built-in actor that it loads.
+// The browser worker that simulates a user's actor system. The supervisor is the only built-in actor that it loads.
 
 import { supervisorOf } from '../../../actors/supervisor.js'
 import { PlaygroundPlayer, type PlaygroundRun, SystemPlayground, type ToWorld } from '../../dashboard/playground/index.js'

@@ -1,6 +1,6 @@
 // Translates etcd's errors (api/v3rpc/rpctypes/error.go) into `StorageProtocol` failures.
 //
-// The gRPC port reports whether a failed write may have taken effect. We use its classification unless etcd's error
+// The gRPC client reports whether a failed write may have taken effect. We use its classification unless etcd's error
 // message is more specific than the status code.
 
 import { type Failure, failIndefinitely, type Rejection, reject } from '../../runtime/actor/index.js'

@@ -121,8 +121,8 @@ const formatRpcError = (name: string, code: string): string => `rpc error: code 
 /**
  * Whether the request can be retried, because it had no effect and the cause may be temporary.
  *
- * `auth revision old` means that the member has not yet applied the latest change to users and roles. We retry it here
- * because only etcd's Go client does so itself.
+ * `auth revision old` means that users or roles changed after the auth revision at which the caller was identified. We
+ * retry it here because only etcd's Go client does so itself.
  */
 export const isRetryable = ({ code, definite }: Failure): boolean =>
   definite && (code === 'no leader' || code === 'down' || code === 'unreachable' || code === 'auth revision old')

@@ -59,7 +59,7 @@ export const requestBytesMax = 1_572_864 // The default of etcd's --max-request-
 /** As in etcd, the transport accepts this much more than `requestBytesMax`, so that the error can name the limit that was exceeded. */
 export const requestOverheadBytes = 512 << 10
 const retryMs = 20
-const deliverySlackMs = 10_000 // Extra time that lets the port's own delivery timeout expire first.
+const deliverySlackMs = 10_000 // Extra time that lets the gRPC server's own delivery timeout expire first.
 const streamWindow = 16 // The number of batches that the store may send ahead of a slow client.
 /** After this long without a leader, streams that require one are closed. etcd waits for three election timeouts. */
 export const leaderlessTimeoutMs = 3_000
@@ -136,7 +136,7 @@ export class Gateway {
     return memberIdOf(this.options.cluster, address)
   }
 
-  // Handlers for the events of the gRPC port.
+  // Handlers for the events of the gRPC server.
   handleCall(call: GrpcCall): void {
     const method = this.#methods.get(call.method)
     if (method === undefined || (method.unary === undefined && method.streaming === undefined))

@@ -9,7 +9,7 @@ import type { CompareMessage, DeleteRangeRequest, PutRequest, RangeRequest, Requ
 import { RpcError, toRpcError, type UnaryHandler } from './method-handler.js'
 
 const opsMax = 128 // The default of etcd's --max-txn-ops. It applies separately to the compares and to each branch.
-const depthMax = 16 // Nesting limit for transactions. etcd limits only the size of a request.
+const depthMax = 16 // The maximum nesting depth of transactions. This limit is specific to kabuki.
 const emptyOpError = new RpcError(etcdErrors.keyNotFound) // etcd returns the same error for an operation that contains no request.
 
 export const kvService: Readonly<Record<string, UnaryHandler>> = {

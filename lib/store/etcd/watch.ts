@@ -25,7 +25,7 @@ interface ClientWatch {
 
 export const serveWatch: StreamHandler = (gateway, call) => new WatchStream(gateway, call)
 
-/** The groups that new watches can join, indexed by key range and options. */
+/** The watch groups that new client watches can join, indexed by key range and options. Each shares one watch on the store. */
 export class WatchGroups {
   readonly #open = new Map<string, WatchGroup>()
   readonly #gateway: Gateway

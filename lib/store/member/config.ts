@@ -35,7 +35,7 @@ export interface MemberConfig {
    * At this interval the leader compacts the history that is older than one interval, as kube-apiserver makes etcd do.
    */
   readonly compactEveryMs?: number
-  /** The size limit for the values in the history. Above it, the leader compacts all but the newest quarter. */
+  /** The size limit for the values in the history. Above it, the leader compacts the history to a quarter of this size. */
   readonly historyBytesMax?: number
   /**
    * How often the remaining time of leases is written to the log, so that a new leader does not restart them in full.

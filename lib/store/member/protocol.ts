@@ -157,7 +157,7 @@ export type MembershipRequest =
 export interface StoreMember {
   readonly address: string
   readonly isLearner: boolean
-  /** Whether the current leader has received a message from this member. */
+  /** Whether this member is the current leader, or the current leader has received a message from it. */
   readonly isStarted: boolean
   /** This is set for a replaced member, which still votes during the short time of joint consensus. */
   readonly isLeaving?: true

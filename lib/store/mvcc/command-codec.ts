@@ -65,7 +65,10 @@ export class CommandWriter {
     return this.#writer.length
   }
 
-  /** `number` must be greater than those before. Throws a RangeError, and writes nothing, if a key is not a binary string. */
+  /**
+   * `number` must not be less than the previous number in the batch. Throws a RangeError, and writes nothing, if a key
+   * is not a binary string.
+   */
   add(number: number, command: Command, caller?: Caller): void {
     const start = this.#writer.length
     try {
@@ -243,7 +246,10 @@ export class CommandReader {
     this.number = 0
   }
 
-  /** Returns the next command, and sets the reader's `life`, `number` and `caller` to match it. Throws if the bytes are malformed. */
+  /**
+   * Returns the next command, and sets the reader's `incarnation`, `number` and `caller` to match it. Throws if the
+   * bytes are malformed.
+   */
   next(): Command | undefined {
     const reader = this.#reader
     if (reader.done) return undefined

@@ -97,7 +97,7 @@ export class Keyspace {
   get logBytes(): number {
     return this.#logBytes
   }
-  /** The size of all readable versions. The quota limits this. */
+  /** The size of all readable versions. For clients of etcd's API, the quota limits this size. */
   get bytes(): number {
     return this.#bytes
   }

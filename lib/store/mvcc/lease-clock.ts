@@ -1,8 +1,8 @@
 // Tracks when leases expire, by the leader's clock. This state is not replicated, and lasts for one term of one leader.
 //
-// A lease never expires before its TTL has passed since the grant, the last keep-alive or the leader's election,
-// whichever is latest. A new leader does not know which renewals the old one accepted. As in etcd, it therefore gives
-// every lease its full TTL (or the remainder from its checkpoint), plus an extension for the election.
+// A lease never expires before its TTL has passed since the grant or the last keep-alive. A new leader does not know
+// which renewals the old one accepted. As in etcd, it therefore gives every lease its full TTL (or the remainder from
+// its checkpoint), plus an extension for the election.
 //
 // Checkpoints keep an abandoned lease from starting over with every new leader. We take them earlier than etcd, whose
 // first checkpoint comes after five minutes, which is longer than most leases last.
@@ -20,13 +20,19 @@ interface Deadline extends HeapMember {
   overdue: boolean
   /** The time of the last renewal or proposed checkpoint, whichever is later. */
   renewedOrCheckpointedMs: number
-  /** Whether a client is renewing the lease. If so, its renewal counts as late only after half the TTL. */
+  /**
+   * Whether a client has renewed the lease since its last checkpoint. If so, the next checkpoint is due later (see
+   * `checkpointTtlFraction`).
+   */
   isKeptAlive: boolean
   /** The ID of the last proposed checkpoint that has not been cleared, or 0. */
   checkpoint: number
 }
 
-/** How old a checkpoint may get, as a share of the TTL. etcd's client renews a lease after a third of its TTL. */
+/**
+ * The fraction of its TTL that a lease may go without a renewal or checkpoint before a new checkpoint is due. etcd's
+ * client renews a lease after a third of its TTL.
+ */
 const checkpointTtlFraction = { keptAlive: 1 / 2, notRenewed: 1 / 10 }
 const checkpointMsMin = 1_000
 

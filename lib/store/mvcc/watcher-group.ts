@@ -18,7 +18,7 @@ export interface WatchRequest {
 export interface Watcher {
   readonly id: string
   readonly group: WatcherGroup
-  /** A watcher is paused while it has no flow-control credit, and receives no events. */
+  /** A paused watcher receives no events. It is paused while it has no flow-control credit or is throttled. */
   paused: boolean
   /** Whether the watcher has all events up to the hub's revision. While it does, `nextRevision` is not updated. */
   synced: boolean

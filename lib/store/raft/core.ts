@@ -2,8 +2,8 @@
 // pre-vote and check-quorum as in etcd-io/raft. The functions in `election.ts`, `follower.ts` and `leader.ts` operate
 // on this state, and `raft.ts` is the public interface.
 //
-// `send` is the only place that decides whether a message may leave while the disk write is in progress or must wait
-// for it (Raft thesis §10.2.1).
+// `send` decides whether a message may leave while the disk write is in progress or must wait for it (Raft thesis
+// §10.2.1). The one exception is a newly committed membership change, for which `Raft.ready` makes all messages wait.
 
 import { assert, unreachable } from '../../runtime/std/index.js'
 import { type RaftConfig, type RaftSettings, resolveSettings } from './config.js'
@@ -68,7 +68,8 @@ export class RaftCore {
   appliedIndex: number
   pendingChangeIndex = 0 // A leader proposes no membership change until this index is applied.
   transfer: LeadershipTransfer | null = null
-  nextTransferTick = 0 // The earliest tick at which a leader that a joint change removes may transfer leadership to a remaining voter.
+  // If a joint change removes the leader, this is the earliest tick at which it may transfer leadership to a remaining voter.
+  nextTransferTick = 0
   leaseUntilMs = 0
   // Set once the leader has sent `timeoutNow`. That election bypasses the lease, so lease reads are unsafe for the rest of the term.
   isLeaseRevoked = false

@@ -1,8 +1,8 @@
 // Implements the leader's duties, which are replication, commitment, check-quorum and reads (Raft §5.3, §5.4.2, thesis
 // §6.4, §10.2.1).
 //
-// Proposals and acknowledgements only update state. `flush` sends the resulting messages once per `Ready`, so that a
-// whole batch costs each follower one append and at most one heartbeat.
+// Proposals and acknowledgements send no appends themselves. `flush` sends them once per `Ready`, so that a whole batch
+// usually costs each follower one append and at most one heartbeat.
 //
 // The commit index advances to an entry only if it is from the current term and a majority of the voters have it on
 // disk. The leader counts itself only after its own write is done. A joint membership needs a majority of both the

@@ -97,10 +97,12 @@ export function simplifyChange(change: ProposedChange): ProposedChange {
 }
 
 /**
- * Called on a leader that has applied a joint membership. It waits during a leadership transfer, as the target would need the entry too.
+ * Proposes the entry that leaves a joint membership, if this member leads and has applied that membership. It waits
+ * during a leadership transfer, because the target would need the entry too.
  *
- * A leader that is being removed transfers leadership first (Raft thesis §3.10). New members need the old members' votes until they learn
- * that the joint membership has ended, and a leader that commits this and exits could be the only one that knows.
+ * A leader that is being removed transfers leadership instead (Raft thesis §3.10). New members need the old members'
+ * votes until they learn that the joint membership has ended, and a leader that commits the entry and exits could be
+ * the only member that knows.
  */
 export function leaveIfJoint(core: RaftCore): void {
   const { voters, outgoing } = core.membership

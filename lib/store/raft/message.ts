@@ -14,7 +14,7 @@ export interface Entry {
   readonly data: Uint8Array // This is empty in the entry that a leader appends at the start of its term.
 }
 
-/** The state that must survive a crash (Raft Figure 2). `commit` is stored for convenience, and losing it is harmless. */
+/** The state that must survive a crash (Raft Figure 2). Losing the latest `commit` does not affect safety. */
 export interface HardState {
   readonly term: number
   readonly vote: string | null

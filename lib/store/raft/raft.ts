@@ -69,7 +69,10 @@ export interface Ready {
   readonly hardState: HardState | null // Null if unchanged.
   readonly entries: readonly Entry[]
   readonly snapshot: Snapshot | null
-  /** This is false if there is nothing to save, or only a commit index, which may be saved later or not at all. */
+  /**
+   * This is false if there is nothing to save, or only a commit index that covers no new membership change. Such an
+   * index may be saved later or not at all.
+   */
   readonly mustSync: boolean
   readonly messagesAfterSave: readonly Message[]
   readonly committed: readonly Entry[]

@@ -2,7 +2,8 @@
 //
 // A request without a caller comes from a kabuki component, such as the apiserver, and has all permissions. A request
 // with a caller, even an empty one, is external. While auth is enabled, it must identify a user by a token from
-// `authenticate` or, if it has no token, by its client certificate. While auth is disabled, the caller is ignored.
+// `authenticate` or, if it has no token, by its client certificate. While auth is disabled, the caller's credentials
+// are ignored.
 
 /** The credentials of an external client. An empty object means an anonymous client. */
 export interface StoreCaller {

@@ -2,12 +2,12 @@
 //
 // Any member accepts requests, and a follower forwards those that only the leader can handle. A rejection has a code
 // from `storeRejectionCodes`, and its detail is etcd's message if there is one. All rejections are definite except
-// `leader lost`, after which the request may have taken effect.
+// `leader lost` and sometimes `transfer timeout`, after which the request may have taken effect.
 //
 // Keys are binary strings with one byte per character. Lease IDs are positive safe integers. Leases expire by the
 // store's monotonic (`real`) clock, never by the cluster clock, which can be advanced (see docs/reference/store.md).
 //
-// Each request can identify its caller (`store-auth.ts`). While auth is enabled, an external request can be rejected
+// Most requests can identify their caller (`store-auth.ts`). While auth is enabled, an external request can be rejected
 // with `user empty`, `invalid auth token`, `permission denied` or `auth revision old`. The last one means that users or
 // roles changed in the meantime, and the request can be retried.
 
@@ -21,8 +21,8 @@ export interface StoreProtocol extends StoreAuthProtocol {
   /** Discards the history before the given revision. */
   compact(request: { readonly revision: number } & WithStoreCaller): { readonly revision: number }
   /**
-   * Returns the latest revision that was acknowledged to any client before this request. The read is linearizable, and
-   * the store batches concurrent requests.
+   * Returns the current revision, which is at least the latest one acknowledged to any client before this request. The
+   * read is linearizable, and the store batches concurrent requests.
    */
   revision(): { readonly revision: number }
   /**
@@ -150,8 +150,8 @@ export interface StoreRange {
   readonly keysOnly?: boolean | undefined
   readonly countOnly?: boolean | undefined
   /**
-   * The default is ascending by key. As in etcd, a `sortTarget` without an order sorts ascending, and only among the
-   * keys that the limit selected.
+   * The default is ascending by key. As in etcd, a `sortTarget` without an order sorts ascending. Unless a revision
+   * bound is set, it then sorts only the first `limit` + 1 keys.
    */
   readonly sortOrder?: StoreSortOrder | undefined
   readonly sortTarget?: StoreSortTarget | undefined
@@ -218,7 +218,10 @@ export interface StoreTxn {
   readonly failure: readonly StoreOp[]
   /** Whether the values of the puts are packed (lib/runtime/std/compressed-value.ts). Compare operands and returned values are not packed. */
   readonly packed?: boolean | undefined
-  /** The cluster needs this write to keep running: a full store accepts it if it is small (lib/store/member/kv/quota.ts). */
+  /**
+   * Marks a write that the cluster needs to keep running. A store that has reached its quota still accepts the write if
+   * it is small (lib/store/member/kv/quota.ts).
+   */
   readonly mayUseReserve?: boolean | undefined
 }
 
@@ -293,7 +296,10 @@ export interface StoreAlarm {
   readonly alarm: StoreAlarmType
 }
 
-/** An omitted `member` or `alarm` matches all. The response lists the alarms that were found, raised or cleared. */
+/**
+ * `activate` requires both `member` and `alarm`. For the other actions, an omitted field matches all alarms. The
+ * response lists the alarms that were found, raised or cleared.
+ */
 export interface StoreAlarmRequest {
   readonly action: 'get' | 'activate' | 'deactivate'
   readonly member?: string | undefined

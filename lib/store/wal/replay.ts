@@ -36,8 +36,9 @@ export class Replay {
   }
 
   /**
-   * Copies the entries that are still views of this segment, so that it can be freed. Small entries share one buffer. Thousands of small
-   * ones would enlarge the thread's malloc arena for good, and a restarted member may get another arena each time.
+   * Copies the entries that are still views of this segment, so that the segment can be freed. Small entries share one
+   * buffer. Thousands of small buffers would permanently enlarge the thread's malloc arena, and a restarted member may
+   * get another arena each time.
    */
   detach(segment: Uint8Array): void {
     const isShared = ({ data }: WalEntry): boolean => data.buffer === segment.buffer && data.length <= sharedEntryBytesMax

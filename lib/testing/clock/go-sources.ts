@@ -3,8 +3,8 @@
 // lib/cluster/control/clock-follower-connection.ts describes the protocol. Without a cluster, both offsets stay 0 and the program behaves as usual.
 
 /**
- * The releases that the Go project supports. The code below uses internals of the Go runtime, so test each new release
- * before you add it.
+ * The Go releases that the overlay works with, which are those that the Go project supports. The code below uses
+ * internals of the Go runtime, so test each new release before you add it.
  */
 export const goReleases = ['1.26', '1.27']
 

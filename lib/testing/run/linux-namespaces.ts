@@ -32,9 +32,10 @@ async function firstWorkingPrefix(choices: readonly (readonly string[])[]): Prom
 const mountScript = 'mount=$1; shift; while [ "$1" != -- ]; do "$mount" -n --rbind "$1" "$2" || exit; shift 2; done; shift; exec "$@"'
 
 /**
- * Returns a command prefix that mounts a service account's files where a pod has them, or nothing if the system forbids that. Leader election
- * in controller-runtime needs `namespace`. The command sees `folder` as /var/run, with links to the real contents except `secrets`,
- * since kabuki itself may run in a pod. It also sees the certificates from `home` in /tmp, because many operators hard-code it.
+ * Returns a command prefix that mounts a service account's files where a pod has them, or an empty prefix if the
+ * operating system forbids that. Leader election in controller-runtime needs the `namespace` file. The command sees
+ * `folder` as /var/run, with links to the real contents except `secrets`, since kabuki itself may run in a pod. It also
+ * sees the webhook certificates from `home` in /tmp, because many operators hard-code that path.
  */
 export async function podMountPrefix(
   folder: string,
@@ -116,8 +117,9 @@ const insideScript = `
   })`
 
 /**
- * Runs in the host's network, and relays that listener's connections to the API. It is a separate process so that `settled` can see whether
- * it is busy. It resets only writable sockets, because Node never exits after resetting one that is shutting down.
+ * Runs in the host's network, and relays connections from the listener of `insideScript` to the API. It is a separate
+ * process so that `settled` can see whether it is busy. It resets only writable sockets, because Node never exits after
+ * resetting one that is shutting down.
  */
 const outsideScript = `
   process.on('message', (_, server) => {

@@ -14,8 +14,9 @@ export interface RoleGrant {
 const userRolePattern = /(^|[-_])(admin|editor|viewer)([-_]role)?$|metrics-reader$/
 
 /**
- * Returns the roles that `objects` bind to a workload's service account, or else to any service account. With no bindings, as in
- * controller-gen's `role.yaml`, it returns all roles except those for the operator's users. Namespaces must already be filled in.
+ * Returns the roles that `objects` bind to a workload's service account, or else to any service account. With no such
+ * bindings, as in controller-gen's `role.yaml`, it returns the roles that are not for the operator's users, or else all
+ * roles. Namespaces must already be filled in.
  */
 export function findOperatorGrants(objects: readonly KubernetesObject[], workloads: readonly KubernetesObject[]): readonly RoleGrant[] {
   const accounts = workloads.map(accountOf)

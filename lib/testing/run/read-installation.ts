@@ -154,7 +154,7 @@ function findKubebuilderProject(manifests: readonly (string | KubernetesObject)[
   const candidates = (deployed === undefined ? [join(config, 'webhook')] : listed).filter(folder => basename(folder) === 'webhook')
   const webhooks = candidates.find(folder => existsSync(join(folder, 'manifests.yaml')))
   const manager = folders.slice(0, folders.indexOf(config) + 1).flatMap(folder => tryReadDocuments(join(folder, 'manager', 'manager.yaml')))
-  // The user did not name that file, so its WATCH_NAMESPACE must not narrow what the operator watches.
+  // The user did not name manager.yaml, so its WATCH_NAMESPACE must not narrow what the operator watches.
   const variables = manager.flatMap(namespaceVariablesOf).filter(name => !/WATCH/.test(name))
   return { variables, ...(deployed?.namespace && { namespace: deployed.namespace }), ...(webhooks !== undefined && { webhooks }) }
 }

@@ -4,8 +4,9 @@ import type { Client } from '../client.js'
 import { ignoreStatus } from './apply-installation.js'
 
 /**
- * Deletes each expiring Lease that this user wrote last, unless it has an owner and so is one of the program's children. The holder
- * identity is no help, because programs choose it freely. `writers` is keyed by `namespace/name`.
+ * Deletes each held, expiring Lease that this user wrote last. A Lease with an owner reference is skipped, because it
+ * is an object that the program manages. The holder identity cannot identify the user, because programs choose it
+ * freely. `writers` is keyed by `namespace/name`.
  */
 export async function freeLeases(client: Client, user: string, writers: Readonly<Record<string, string>>): Promise<number> {
   if (!Object.values(writers).includes(user)) return 0

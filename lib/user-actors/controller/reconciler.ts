@@ -1,7 +1,9 @@
-// Calls a user's `reconcile` whenever an object of its kind, or an object that it owns, changes.
+// Calls a user's `reconcile` whenever an object of the controller's kind, or an object that such an object owns,
+// changes.
 //
-// Guarantee: the user's code can only wait for client calls, so all its actions reach the API server under its own user. An exception or a
-// broken rule ends only that call, which is logged, shown as a problem if it persists, and retried after a back-off.
+// Guarantee: the user's code can only wait for client calls, so all its actions reach the API server under the
+// controller's own user. An exception or a broken rule ends only that `reconcile` call. The failure is logged, reported
+// as a problem if it persists, and retried after a back-off.
 
 import type { Informer, Resource, WorkQueue } from '../../kubernetes/client/index.js'
 import type { ControllerScope, ReconcileResult } from '../../kubernetes/controllers/index.js'
@@ -22,7 +24,10 @@ const lineCharsMax = 1_000
 
 const waitRule = 'A controller can only wait with `yield* client.…`: to continue later, return { requeueAfterMs }'
 const flowRule = 'Write `*reconcile(ctx, request)`, and `yield*` before each call of the client'
-/** Some rule messages recommend features that only the actors of a system have. These are their replacements for controllers. */
+/**
+ * Some rule messages recommend features that only the actors of a `defineSystem` file have. These are their
+ * replacements for controllers.
+ */
 const ruleReplacements: readonly (readonly [string, string])[] = [
   [rules.timers, waitRule],
   [rules.returns, waitRule],

@@ -1,5 +1,5 @@
-// Turns the effects of a user's actors into numbered events that steps can target. Ports, supervisors and cancellations
-// produce no events.
+// Turns the effects of a user's actors into numbered events that fault steps can target. Cancellations, and messages to
+// or from I/O ports and supervisors, produce no events.
 
 import type { ActorFacts, Envelope } from '../../runtime/actor/index.js'
 import type { SimThread } from '../../runtime/sim/index.js'

@@ -1,4 +1,5 @@
-// Performs each step of a run at its event, until all faults are healed. A guide may add more steps during the run.
+// Performs each fault step of a run at its event, until all faults are healed. A `StepGuide` may add more steps during
+// the run.
 //
 // Guarantee: replaying the performed steps without the guide gives the same run. Without any steps, the run is
 // identical to the seed's ordinary run.

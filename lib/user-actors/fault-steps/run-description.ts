@@ -1,4 +1,5 @@
-// Describes a run as a list of sentences that cover its steps, their consequences, and the last changes of the actors' facts.
+// Describes a run as a list of sentences that cover its fault steps, their consequences, and the last changes of the
+// actors' published facts.
 
 import type { ActorEvent } from './event-tracker.js'
 import type { FaultStep } from './event-triggered-fault.js'
@@ -16,7 +17,7 @@ export interface TakenStep {
 export interface StoryLine {
   readonly atUs: number
   readonly text: string
-  /** This is false for a consequence of a step, such as a restart. */
+  /** This is true only for the line of a fault step. It is false for a restart, a released message or a change of published facts. */
   readonly isFault: boolean
 }
 

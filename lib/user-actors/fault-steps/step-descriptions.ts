@@ -1,4 +1,4 @@
-// Describes a step in one sentence, for reports and the playground.
+// Describes a fault step in one sentence, for reports and the playground.
 
 import { machineOf } from '../../runtime/actor/index.js'
 import { formatDuration, toPrintableLine, truncateToWidth } from '../../runtime/std/index.js'

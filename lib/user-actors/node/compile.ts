@@ -1,6 +1,7 @@
-// Compiles a user's TypeScript or JavaScript file and its relative imports into one ES module (../compiled-module.ts). Types are not checked.
+// Compiles a user's TypeScript or JavaScript file and its relative imports into one ES module (../compiled-module.ts).
+// Types are not checked.
 //
-// Guarantee: line numbers within each file are preserved. Each error is one sentence with the file and line.
+// Guarantee: line numbers within each file are preserved. Each error names the file and, where one applies, the line.
 
 import { readFileSync, statSync } from 'node:fs'
 import * as path from 'node:path'

@@ -1,7 +1,8 @@
-// Chooses the runs of the search. Each run has a new seed, one strategy, and a few rules that target events seen in
-// earlier runs.
+// Chooses the runs of the search. Each run has a new seed. Most also have one strategy, and a few rules that target
+// events seen in earlier runs.
 //
-// Guarantee: the plans depend only on the first seed and on the order of calls.
+// Guarantee: the plans depend only on the search bounds, which include the first seed, on the recorded results, and on
+// the order of calls.
 
 import { integerBelow, pick, type Random, seededRandom } from '../../runtime/std/index.js'
 import { type ActionName, isMessageAction } from '../fault-steps/index.js'

@@ -21,7 +21,7 @@ export interface SearchRule {
   readonly release: (typeof releaseTriggers)[number] | undefined
 }
 
-/** A step of a failing run that targets an event class instead of one exact event, so that it can be tried in other runs. */
+/** A fault step from a failing run. It targets an event class instead of one exact event, so that it can be tried in other runs. */
 export interface StepTemplate {
   readonly on: string
   readonly step: FaultStep
@@ -38,12 +38,12 @@ export interface ReplayInput {
 }
 
 export interface SearchPlan extends ReplayInput {
-  /** The seed for choosing additional steps, which are injected between `fromUs` and `untilUs`. */
+  /** The seed for choosing additional fault steps, which are injected between `fromUs` and `untilUs`. */
   readonly choiceSeed: number
   readonly fromUs: number
   readonly untilUs: number
   readonly rules: readonly SearchRule[]
-  /** Steps to apply in order, each at one of the next events of its class. */
+  /** Fault steps to inject in order, each at one of the next events of its class. */
   readonly aims?: readonly StepTemplate[]
   /** The time at which to stop early, or undefined to run to the regular end. */
   readonly endUs: number | undefined

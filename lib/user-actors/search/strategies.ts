@@ -10,9 +10,15 @@ export interface FaultProfile {
   /** The number of rules, and the probability that a rule fires at an event, are picked at random from these two lists. */
   readonly ruleCounts: readonly number[]
   readonly probabilities: readonly number[]
-  /** Whether a rule targets any one class of events, preferably a rare class, or all messages. */
+  /**
+   * What a rule targets. `class` is any one event class, `rare` is one class with a preference for rare ones, and `all`
+   * is every message that is sent.
+   */
   readonly scope: 'class' | 'rare' | 'all'
-  /** The minimum duration of a fault, as a multiple of the system's timeout. A fault lasts up to eight times this long. */
+  /**
+   * The base duration of a fault, as a multiple of a timeout sampled from the user's timers. Each rule's typical
+   * duration is one to eight times this long.
+   */
   readonly timeouts: number
 }
 
@@ -47,8 +53,8 @@ export type FaultProfileName = keyof typeof faultProfiles
 export interface SearchStrategy {
   readonly profiles: readonly FaultProfileName[]
   /**
-   * The possible lengths of the fault period, as multiples of the system's timeout. Races are most likely near the
-   * start of a run, and short runs are also the cheapest.
+   * The possible lengths of the fault period, as multiples of a timeout sampled from the user's timers. Races are most
+   * likely near the start of a run, and short runs are also the cheapest.
    */
   readonly lengths: readonly number[]
   readonly weight: number

@@ -41,8 +41,9 @@ const encoder = new TextEncoder()
 const recreateDelayMsMax = 300 // The longest delay between deleting a user or role and adding it again.
 const authDisabledMsMax = 800
 const setupAttemptsMax = 200
-const grantShare = 0.6 // The fraction of permission changes that are grants.
-const adminRequestShare = 0.05 // The fraction of a user's requests that only root may make.
+const grantShare = 0.6 // The fraction of role and permission changes that are grants.
+/** The fraction of an ordinary user's requests that change or query users and roles. Most of these need the root role. */
+const adminRequestShare = 0.05
 const accesses: readonly StoreAccess[] = ['read', 'write', 'readwrite', 'readwrite']
 
 /**
@@ -210,7 +211,10 @@ export class AuthScript {
     return this.#random() < 0.3 ? { type: 'delete', ...rangeOfPrefix(prefix) } : { type: 'delete', key }
   }
 
-  /** Sends a transaction that compares one key and writes another. It needs the permissions for both branches, whichever one runs. */
+  /**
+   * Sends a transaction that compares one key and, on success, writes a random key. It needs the permissions for both
+   * branches, whichever one runs.
+   */
   *#transact(prefix: string, key: string): Flow<unknown> {
     const other = this.#randomKey(this.#random() < 0.5 ? prefix : pick(this.#random, authKeyPrefixes))
     const compares = [{ key, target: 'version', result: 'greater', operand: 0 } as const]

@@ -106,8 +106,8 @@ export class AuthSession {
   }
 
   /**
-   * Sends a change. If the outcome is indeterminate, it queries the affected state until a query succeeds, so that the
-   * history shows whether the change took effect.
+   * Sends a change. If the outcome is indeterminate, it queries the affected state until a query succeeds, at most
+   * `resolveAttemptsMax` times, so that the history shows whether the change took effect.
    */
   *changeAndResolve(change: StoreAuthChange): Flow<Outcome<StoreAuthResponse>> {
     const outcome = yield* this.change(change)

@@ -100,7 +100,7 @@ function checkPods({ pods, replicaSets, nodes, kept = [] }: ClusterState): strin
   for (const pod of pods) {
     const name = nameOf(pod)
     if (!owners.some(owner => isOwnedBy(pod, owner))) problems.push(`pod ${name} has no owner`)
-    // The pods of finished Jobs are kept for inspection, so they need not be Ready.
+    // A Job's pods are kept for inspection after they terminate, so they need not be Ready.
     if (batchOwners.some(owner => isOwnedBy(pod, owner))) continue
     if (pod.metadata.deletionTimestamp !== undefined) problems.push(`pod ${name} is being deleted`)
     if (!isConditionTrue(pod, 'Ready')) problems.push(`pod ${name} is not Ready: ${pod.status?.phase} on ${pod.spec.nodeName}`)

@@ -81,7 +81,8 @@ export class ClusterRun {
   #managerElections = 0 // How many times a controller-manager became the leader.
   /** The revision at which each controller first ended. The key '' stands for a failover of the whole controller-manager. */
   readonly #firstRestartRevisions = new Map<string, number>()
-  readonly #indeterminateCreates = new Map<string, number>() // The number of pod creations with an unknown outcome, per ReplicaSet.
+  /** The number of pod creations with an unknown outcome, keyed by the owner's `namespace/name`. */
+  readonly #indeterminateCreates = new Map<string, number>()
 
   constructor(config: ClusterRunConfig, actors: ClusterActors, listener: RunListener = {}) {
     this.#config = config

@@ -95,11 +95,15 @@ const clockFaults: ReadonlySet<NemesisFaultKind> = new Set(['drift', 'jump'])
 
 const enabledShare = 0.5
 const kindsMin = 2 // At least this many component faults and this many nemesis faults are enabled.
-const workerOutageShare = 0.5 // The fraction of runs with a long worker outage. Nothing else causes evictions.
+/**
+ * The fraction of runs that always enable `killWorker`, whose long outages cause taint-based evictions. Other runs may
+ * enable it at random.
+ */
+const workerOutageShare = 0.5
 const strandShare = 0.4 // The fraction of multi-member runs in which a minority of the stores heals last.
 const usersMax = 4
 const informerCheckShare = 0.25 // The fraction of runs with the informer client, which costs as much as two controllers.
-const unlistableCrdShare = 0.3 // The fraction of runs with the client that creates unlistable CRDs.
+const unlistableCrdShare = 0.3 // The fraction of runs with the client that creates CRDs whose objects cannot be listed.
 export const clusterDurationMs = 60_000
 
 function randomSubset<V>(random: Random, kinds: readonly V[]): V[] {

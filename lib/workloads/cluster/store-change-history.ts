@@ -1,5 +1,6 @@
-// Holds every change to the store in order, as one watcher received it, and answers queries about them. The store workloads verify that
-// watches are correct, so here they serve as the reference for everything else.
+// Holds every change to the API objects in the store, in the order in which one watcher received them, and answers
+// queries about the changes. The store workloads verify that watches are correct, so this history serves as the
+// reference for all other checks.
 
 import type { ApiChange, ApiRecorder } from '../../checkers/index.js'
 import { type ApiObject, withoutNulls } from '../../kubernetes/object/index.js'

@@ -1,6 +1,7 @@
-// Decides a user's next API request and handles the response, in the simulator and on a real cluster alike. A user has its own Deployments,
-// Services and ConfigMaps, shares some ConfigMaps with other users, and increments shared counters by read-modify-write. It reads in every
-// mode for which Kubernetes gives a guarantee. Every write leaves a mark that identifies it.
+// Decides a user's next API request and handles the response, in the simulator and on a real cluster alike. A user has
+// its own Deployments, Services and ConfigMaps, shares some ConfigMaps with other users, and increments shared counters
+// by read-modify-write. It reads in every mode for which Kubernetes gives a guarantee. Every create, update and patch
+// sets an annotation that identifies that write.
 
 import type { ApiInvocation, ApiOperation, ApiOutcome, ApiState } from '../../checkers/index.js'
 import { type ApiResult, formatQuery, isStatus, type Resource, resourcePath, resources } from '../../kubernetes/client/index.js'
@@ -146,7 +147,10 @@ export class UserScript {
     return this.#patch(resource, name, { spec: { template: { spec: { containers: [{ name: 'web', image }] } } } }, strategicPatchType)
   }
 
-  /** Creates, patches or deletes an object of a controller-managed kind. The user has at most one of each kind. */
+  /**
+   * Creates, patches or deletes an object of a controller-managed kind. The user has at most one object per entry of
+   * `managedKinds`.
+   */
   #managed(): ApiCall {
     const { resource, name: kindName, make, patch, isNeverDeleted } = this.#pick(this.#options.enabledKinds ?? managedKinds)
     const name = `${this.name}-${kindName}`
@@ -223,8 +227,8 @@ export class UserScript {
   }
 
   /**
-   * Creates an object with valid or invalid owner references to the shared ConfigMaps. Only the garbage collector
-   * deletes such objects.
+   * Usually creates a dependent with valid or invalid owner references to the shared ConfigMaps, and sometimes creates
+   * or deletes an owner instead. Only the garbage collector deletes the dependents.
    */
   #dependent(): ApiCall {
     const prefix = this.#key(resources.configMaps, 'shared-')

@@ -17,7 +17,10 @@ export function* runClusterWatcher(script: WatchScript, client: ApiClient): Flow
   }
 }
 
-/** Runs one watch until it ends. Returns the error that ended it, if any. */
+/**
+ * Runs one watch until it ends. Returns an error if the watch could not be opened or its stream failed. The script
+ * handles an `ERROR` event itself.
+ */
 function* watch(script: WatchScript, client: ApiClient, path: string): Flow<ApiError | undefined> {
   const opened = yield* client.watchPath(path, openTimeoutMs)
   if (!opened.ok) return opened.error

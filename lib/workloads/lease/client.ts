@@ -14,11 +14,11 @@ export interface LeaseLoad {
   readonly clients: number
   readonly ttlSecondsMax: number
   readonly thinkMs: number
-  /** The share of steps in which a lease is revoked by its owner. */
+  /** The probability that an operation on the client's own lease is a revocation. */
   readonly revoke: number
   /** The fraction of leases that stop being renewed at some point. */
   readonly neglect: number
-  /** The share of steps in which a client waits for the last moment to renew. */
+  /** The probability that an operation on the client's own lease first waits until the lease is about to expire. */
   readonly lastMoment: number
   readonly checkpointEveryMs: number
   /**
@@ -26,7 +26,7 @@ export interface LeaseLoad {
    * responds, so they can catch stale responses from a deposed leader.
    */
   readonly onlookers: number
-  /** The fraction of steps that use a recent lease of any client. */
+  /** The fraction of a client's operations that use a recent lease of any client. */
   readonly meddle: number
 }
 
@@ -45,7 +45,7 @@ const keyEnd = '~' // This character sorts after every digit.
 const encoder = new TextEncoder()
 const recentLeasesMax = 20
 const stepsMax = 40
-const stepsAfterEnd = 4 // How many more steps a client keeps using a lease that was revoked or has expired.
+const stepsAfterEnd = 4 // The maximum number of further operations on a lease that was revoked or has expired.
 const pauseMs = 20
 const expiryWindowMs = 100
 

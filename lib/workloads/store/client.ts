@@ -10,7 +10,7 @@ export const keyPrefix = 'k/'
 export const keyEnd = 'k0' // The first key that sorts after all keys with the prefix.
 const backoffMs = 20 // The delay after a failed request.
 const sameMemberShare = 0.95 // The fraction of requests that go to the same member as before.
-const keysMax = 6 // Keys per nested transaction, before duplicates are removed.
+const keysMax = 6 // The maximum number of keys in a nested transaction.
 const depthMax = 2
 const sortTargets = ['key', 'version', 'create', 'mod', 'value'] as const
 const sortOrders = ['none', 'ascend', 'descend'] as const
@@ -62,7 +62,7 @@ export class StoreClient {
   readonly #control: StoreRunControl
   readonly #kinds: readonly (readonly [keyof StoreMix, number])[]
   readonly #weightSum: number
-  /** The last value that was read for each key. Compare-and-swap uses it as the expected value. */
+  /** The last version that was read for each key. Compares take their operands from it. */
   readonly #lastRead = new Map<string, StoreKeyValue>()
   #member: StoreMemberRef
   #revision = 1

@@ -52,7 +52,7 @@ export const storeEvents = [
   'denied read',
   'denied administration',
   'rights taken while used', // Permissions were revoked while a key request was in flight.
-  'rights looked up too early', // Permissions changed after a request was authorized, but before it was applied.
+  'rights looked up too early', // Users or roles changed after a request was authenticated, but before it was applied.
   'token forgotten', // A token was rejected, because the member had restarted or the token was no longer valid.
   'wrong password',
   'nobody refused', // A request without credentials was rejected.

@@ -30,8 +30,8 @@ export interface MembershipChangerOptions {
   /** The fraction of requests that replace several members at once, and a separate random source for them. */
   readonly replacing: { readonly share: number; readonly random: Random }
   /**
-   * The minimum number of voters. If disks can be corrupted, a member needs at least three voters to recover
-   * (docs/reference/store.md).
+   * The minimum number of voters. If disks can be corrupted, the store needs at least three voters, so that a corrupted
+   * member can recover (docs/reference/store.md).
    */
   readonly votersMin: number
   /** Starts the store actor of a newly added member. */

@@ -2,8 +2,8 @@
 //
 // A removal is committed once a majority has logged it, but takes effect on each member only when that member applies
 // it. Until then the removed member can still be elected. It then commits its own removal with the first entry of its
-// term, and leaves. It must not be elected once it or the remaining members have applied the removal, because it could
-// not then get a majority.
+// term, and leaves. It must not be elected once it or a majority of the remaining voters has applied the removal,
+// because it could not then get a majority.
 
 import type { LogRecord } from '../../runtime/sim/index.js'
 

@@ -336,8 +336,8 @@ export class StoreRun {
   }
 
   /**
-   * Stops the membership changes and waits until all members know the final configuration. Otherwise the members that
-   * stay faulty afterwards could be more than a minority of that configuration.
+   * Stops the membership changes, heals all faults, and waits until all members know the final configuration. Otherwise
+   * the members that stay faulty afterwards could be more than a minority of that configuration.
    */
   #settleMembers(membershipChanges: PendingResult<void> | undefined): void {
     const changer = this.#membershipChanger

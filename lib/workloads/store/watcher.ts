@@ -54,7 +54,7 @@ export class StoreWatcher {
   readonly #random: Random
   readonly #recorder: StoreHistoryRecorder
   readonly #control: RunControl
-  #nextRevision: number // The first revision that the watcher has not received yet.
+  #nextRevision: number // The revision at which the next watch starts, or 0 to receive only future events.
 
   constructor(options: WatcherOptions, members: readonly string[], random: Random, recorder: StoreHistoryRecorder, control: RunControl) {
     this.#options = options

@@ -38,7 +38,7 @@ eventually: [{ get: cm/other, within: 1s }]`)
   t.match(reportLines(report, 80).at(-1), /^FAILED: 3 of 9 checks/)
 })
 
-t.test('a fault in the last step has time to show before the final conditions are checked', async t => {
+t.test('a probe detects a fault that is injected in the last step', async t => {
   const labels = '{ app: web }'
   const container = '{ name: web, image: nginx, readinessProbe: { tcpSocket: { port: 80 }, initialDelaySeconds: 1 } }'
   const pod = `{ metadata: { labels: ${labels} }, spec: { containers: [${container}] } }`
@@ -60,7 +60,7 @@ eventually: [{ get: pod/web, condition: Ready, within: 1s }]`)
   t.strictSame(results(report).slice(0, 2), ['step passed', 'eventually failed'])
 })
 
-t.test('a failing step cancels parallel and later steps, and heals the faults', async t => {
+t.test('a failing step cancels parallel and later steps, and the injected faults are healed', async t => {
   const report = await runExperiment(`${smallCluster}steps:
   - fault: { action: api, user: ann, fail: 500 }
   - together: [{ wait: 1m }, { wait: { get: pods }, within: 1s }]

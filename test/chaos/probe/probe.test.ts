@@ -125,7 +125,7 @@ t.test('a lookup without a response counts as a timeout in the latency', async t
   t.strictSame(next.value, { isAnswered: false, why: 'DNS does not respond', tookMs: 1_000 })
 })
 
-t.test('only the preStop hook and readiness probe of the container that serves the port are considered', async t => {
+t.test("a backend's preStop hook and readiness probe are taken from the container that serves the probed port", async t => {
   const ports = [{ port: 80 }, { port: 90, targetPort: 'metrics' }]
   const service = { metadata: { namespace: 'default' }, spec: { selector: labels, ports } } as unknown as Service
   const sidecar = { ports: [{ name: 'metrics', containerPort: 9090 }], lifecycle: { preStop: {} }, readinessProbe: { tcpSocket: {} } }

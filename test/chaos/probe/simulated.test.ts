@@ -26,7 +26,7 @@ for (const { title, probes, steps, warnings } of scenarios)
     if (warnings !== undefined) t.match(report.warnings.join(), warnings)
   })
 
-t.test('the userspace mode retries on another endpoint', async t => {
+t.test('the userspace proxy mode retries a failed call on another endpoint', async t => {
   const report = await runExperiment([webProbe], faultSteps('kill', 'worker-1', { stayDown: true }), { proxyMode: 'userspace' })
   t.hasStrict(report.probes[0], { share: 1, nodes: ['worker-1', 'worker-2'] })
 })

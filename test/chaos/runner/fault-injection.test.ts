@@ -28,7 +28,7 @@ t.test('a seed generates the same faults regardless of the leader and of actors 
   t.strictNotSame(planOf(status, 6), planOf(status, 5))
 })
 
-t.test('a long plan covers every fault kind, component and machine, and equal faults never overlap', async t => {
+t.test('a long fault plan covers every fault kind, machine and component except the fabric, and equal faults never overlap', async t => {
   const plan = planOf(status, 1, 3_600_000)
   for (const kind of liveFaultKinds) t.ok(plan.filter(fault => fault.kind === kind).length > 20, kind)
   const targetNames = new Set(plan.flatMap(({ fault }) => fault?.targets.slice(0, 1) ?? []))

@@ -11,7 +11,7 @@ import { isInAtomic } from './schema-fields.js'
 import { shrink } from './shrink-failing-trial.js'
 
 const concurrency = 12
-/** Objects of these kinds compete for a port, or for being the default. */
+/** Trials of these kinds run one at a time, because Services compete for node ports, and only one PriorityClass can be the default. */
 const sequentialKinds = ['Service', 'PriorityClass']
 const progressMs = 30_000
 
@@ -97,7 +97,10 @@ function locationOf(trial: Trial, { isNoOp }: TrialResult): string {
   return `${trial.countsRevisions ? 'rollouts' : 'fields'}: ${titleOf(trial)}: ${value} by ${method}${subresource && ` to ${subresource}`}${remark}`
 }
 
-/** Differences with one signature probably have one cause, and only the first is shown. It is '' if there is no difference. */
+/**
+ * Returns a signature of the first difference, or '' if there is none. Differences with the same signature probably
+ * have the same cause, so each signature is reported once.
+ */
 function signatureOf({ field }: Trial, [first]: readonly Difference[]): string {
   if (first === undefined) return ''
   if (first.path.includes('managedFields')) return `${field.declaration.split('.', 3)} managedFields`

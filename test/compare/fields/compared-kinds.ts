@@ -14,7 +14,7 @@ export interface Subject {
   readonly collection: string
   /** The subresources that take the whole object. '' is the object itself. */
   readonly subresources: readonly string[]
-  /** A Scale is written through an object of this kind. */
+  /** If the subject is a Scale, this is the kind whose `scale` subresource it is written through. */
   readonly parent?: Subject
 }
 

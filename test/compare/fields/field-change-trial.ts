@@ -62,7 +62,8 @@ export async function runTrial(servers: Pair<Server>, trial: Trial): Promise<Tri
   for (const step of real.isCreated ? trial.steps : []) {
     if (differs) break
     last++
-    // Entries are sorted by the second in which they were written, so the first one may not be the same on both servers.
+    // `managedFields` entries are sorted by the second in which they were written. Skip the step if their order differs
+    // between the servers.
     if (trial.field.path[1] === 'managedFields' && real.managers !== sides[1].managers) continue
     views = comparable(await onBoth(sides, side => side.runStep(step)))
     // A workload can roll out without a new generation, so there is no signal for when its controller is done.
@@ -86,7 +87,10 @@ interface Result {
   readonly view: object
 }
 
-/** Different status codes are one difference. Equal errors are compared no further, except for the conflicts of an apply. */
+/**
+ * If the status codes differ, each result is reduced to one line. Errors with the same status code are compared no
+ * further, except for the conflicts of an apply.
+ */
 function comparable([real, ours]: Pair<Result>): Pair<object> {
   const brief = ({ status, message }: Result) => ({ answer: `${status} ${message}`.trim() })
   return real.status === ours.status ? [real.view, ours.view] : [brief(real), brief(ours)]
@@ -132,7 +136,7 @@ class Side {
     const { subject, field, creation } = this.#trial
     const { parent = subject, collection } = subject
     const primarySubresource = primarySubresourceOf(subject, field.path)
-    // The object keeps its name, so that the steps find it.
+    // A trial of `metadata` or `metadata.name` also starts from the bare object, which has the name that later steps need.
     const isBare = creation.value === 'bare' || parent !== subject || ['metadata', 'metadata.name'].includes(field.path.join('.'))
     let body = isBare
       ? withIdentity(parent, sampleOf(parent.schema), this.#number)
@@ -167,7 +171,7 @@ class Side {
     const isDry = isReconciled(subject)
     const query = `fieldManager=${manager}${force && method.startsWith('apply') ? '&force=true' : ''}${isDry ? '&dryRun=All' : ''}`
     const response = await this.#send({ ...request, path: `${path}?${query}` })
-    // A controller has written the object since it was read.
+    // Retry a conflict if a controller has written the object since it was read.
     const mayRetry = isDry && response.status === 409 && tries < triesMax
     if (mayRetry && (await this.#get(path)).metadata.resourceVersion !== current.metadata.resourceVersion)
       return await this.runStep(step, tries + 1)
@@ -195,7 +199,10 @@ class Side {
     return { status, message: '', view: this.#trial.countsRevisions ? await this.revisions() : view }
   }
 
-  /** Every rollout raises the highest number among the workload's revisions. */
+  /**
+   * Waits for the workload's controller, and returns the number of revisions and the highest revision number, which
+   * every rollout raises.
+   */
   async revisions(): Promise<object> {
     const workload = await this.#until(object => object.status.observedGeneration === object.metadata.generation)
     const { metadata, kind } = workload

@@ -8,7 +8,7 @@ import { shrink } from './shrink-failing-trial.js'
 
 const trials = [1, 2, 3].flatMap(seed => fieldTrials({ seed, kind: undefined, field: undefined, isExhaustive: false }))
 
-/** Returns the keys whose trials have fewer different steps than they should. */
+/** Groups the trials by `keyOf`, and returns the keys of the groups that have fewer distinct steps than `countOf` requires. */
 function incomplete(keyOf, stepOf, countOf): string[] {
   const seen = new Map()
   for (const trial of trials) {

@@ -58,7 +58,7 @@ export function fieldTrials(selection: Selection): Trial[] {
       random
     )
     if (!isThorough) return [trialOf(target, steps, random)]
-    // A field that may not change gets its valid value only when the object is created.
+    // An immutable field can get its valid value only at creation, so the first trial creates the object with that value.
     const setUp = primarySubresource === '' ? [] : [{ ...stepOf('valid', 'apply', primarySubresource, random), force: true }]
     return [trialOf(target, [...setUp, ...steps.splice(steps.length >> 1)], random, 'valid'), trialOf(target, steps, random)]
   })

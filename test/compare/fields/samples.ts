@@ -38,7 +38,7 @@ export function sampleOf(schema: Schema, path: Path = [], preset?: any): any {
   )
 }
 
-/** Returns the first example, merged with the one that has most of the path. */
+/** Returns the model's first example, merged with the example that contains the longest prefix of `path`. */
 function exampleFor(schema: Schema, path: Path): object {
   const model = modelOf(schema)
   const [first = {}, ...others] = examples[model] ?? examples[model.split('.').at(-1) ?? ''] ?? []

@@ -4,7 +4,7 @@ import type { ObjectReader } from '../scenario-context.js'
 
 export const container = (image: string, more: object = {}) => ({ name: 'c', image, ...more })
 
-/** All pods select the same node, because each scheduler chooses randomly among equal nodes. */
+/** By default all pods select the same node, because each scheduler chooses randomly among equal nodes. */
 export const podSpec = (image: string, more: object = {}) => ({
   nodeSelector: { 'kubernetes.io/hostname': 'a' },
   containers: [container(image)],

@@ -1,5 +1,5 @@
 // The tests that every container runtime must pass on a node of a running cluster. A test is skipped if the runtime
-// lacks a capability that it needs. Each test has its own pod, and they run in parallel.
+// lacks a capability that it needs. The tests in `cases` each have their own pod, and run in parallel.
 
 import { once } from 'node:events'
 import * as fs from 'node:fs'
@@ -176,7 +176,10 @@ const cases: readonly Case[] = [
   ]
 ]
 
-/** The init container adds a character to a file in each volume, and the main container prints the files. */
+/**
+ * Checks which volumes and logs survive each kind of node restart. The init container adds a character to a file in
+ * each volume, and the main container prints the files.
+ */
 async function restartNode(t: Test, pod: TestPod, { name, capabilities }: RuntimeUnderTest): Promise<void> {
   const { cluster } = pod
   await cluster.kubectlOk('delete', 'pods', '--all', '--force')

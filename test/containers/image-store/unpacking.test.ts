@@ -90,7 +90,7 @@ t.test(
   }
 )
 
-t.test('invalid images are rejected without writing any files', { skip }, async t => {
+t.test('invalid images are rejected without leaving any files behind', { skip }, async t => {
   const { store, home, filesIn } = createTestStore(t, { limits: { bytesMax: 2 ** 20, filesMax: 20 } })
   fs.writeFileSync(`${home}/outside`, 'mine')
   const up = '../'.repeat(8)

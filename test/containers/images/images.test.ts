@@ -116,7 +116,7 @@ t.test('a simulated unknown image listens on its declared and well-known ports',
   t.strictSame(
     [webhook.recorded.ports, webhook.recorded.socketEvents],
     [[8080], []],
-    'it serves TLS with the certificate that its flags name'
+    'a simulated container serves TLS with the certificate that its flags name'
   )
   const mounts = {
     '/tmp/metrics-certs/tls.crt': 'm',
@@ -125,7 +125,7 @@ t.test('a simulated unknown image listens on its declared and well-known ports',
     '/tmp/serving/tls.key': 'k'
   }
   const mounting = runProgram('example.com/operator:1', undefined, [], mounts)
-  t.strictSame(mounting.recorded.ports, [8080], 'it serves TLS with the certificate in a mounted Secret')
+  t.strictSame(mounting.recorded.ports, [8080], 'a simulated container serves TLS with the certificate in a mounted Secret')
   runSync(mounting.running.onVolumeChanged?.() ?? {})
   t.strictSame(mounting.recorded.socketEvents, [], 'an unchanged certificate is not reloaded')
   mounts['/tmp/serving/tls.crt'] = 'newer'
@@ -142,9 +142,13 @@ t.test('a simulated unknown image listens on its declared and well-known ports',
   t.match(
     webhook.get('/apis/external.metrics.k8s.io/v1beta1'),
     /^200 .*"resources":\[\]/,
-    'it serves empty discovery for an aggregated API group'
+    'a simulated container serves empty discovery for an aggregated API group'
   )
-  t.match(webhook.get('/apis/metrics.k8s.io/v1beta1'), /^503/, 'it returns 503 for metrics.k8s.io, which kabuki serves itself')
+  t.match(
+    webhook.get('/apis/metrics.k8s.io/v1beta1'),
+    /^503/,
+    'a simulated container returns 503 for metrics.k8s.io, which kabuki serves itself'
+  )
 })
 
 t.test('simulated images of well-known projects create their bootstrap objects', async t => {

@@ -83,7 +83,7 @@ const cases: [name: string, change: Partial<FaultedNetwork>, rules: string[]][] 
     ]
   ],
   [
-    'CIDR blocks are normalized, and other user text never reaches the rules',
+    'CIDR blocks are normalized, and malformed and IPv6 entries are left out of the rules',
     policy({
       gates: [
         { peers: ['x }'], blocks: ['10.1.2.3/8', 'fd00::/8', '; flush ruleset'].map(cidr => ({ cidr, except: ['10.2.0.0/16', '}'] })) }

@@ -1,5 +1,4 @@
-// Tests where cgroups are created and which values are written. All tests except the last use regular files in place of
-// the cgroup filesystem.
+// Tests where cgroups are created and which values are written. Only the last test uses the real cgroup filesystem.
 
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -121,7 +121,7 @@ t.test('operations stay inside the volume while a directory is repeatedly swappe
   assertUntouched()
 })
 
-t.test("a stand-in's path still refers to its directory after that is swapped for a symlink", { skip }, async t => {
+t.test("a stand-in's host path still refers to the original directory after a symlink takes that directory's place", { skip }, async t => {
   const { volume, outside, assertUntouched } = folders(t)
   const at = (openSharedTree(volume, Date.now).root.entries.get('a') as HostDirectory).pathOf('written')
   fs.renameSync(`${volume}/a`, `${volume}/moved`)

@@ -1,4 +1,4 @@
-// Drives the simulated shell through its port, as a kubelet does.
+// Drives the simulated shell through its I/O port, as a container actor does.
 
 import type { ShellProtocol, ShellRun } from '../../../lib/containers/shell/index.js'
 import { loadShell } from '../../../lib/containers/shell/node/port.js'
@@ -18,7 +18,8 @@ export class ShellTest {
   readonly outputs = new Map<number, RunOutput>()
   port!: PortHarness
   names: Record<string, string[]> = {}
-  readonly programCalls: string[] = [] // Each call of the image's program, with the output that preceded it.
+  /** Each call of the image's program with the output that preceded it, and each stop or signal that the program received. */
+  readonly programCalls: string[] = []
   #idLast = 0
 
   static async start(): Promise<ShellTest> {

@@ -11,7 +11,7 @@ process.on('warning', ({ name }) => warnings.push(name))
 const shell = await ShellTest.start()
 t.teardown(() => shell.port.kill())
 
-t.test('every program rejects an unknown option', async t => {
+t.test('every shell program that takes options rejects an unknown one', async t => {
   // Like the real programs, these treat every argument as an operand.
   const withoutOptions = new Set('echo printf yes true false test [ expr clear stty'.split(' '))
   const ignoring: string[] = []

@@ -201,7 +201,7 @@ t.test('commands run as a non-root user, and wait for input while stdin is open'
   }
 })
 
-t.test("a script can call the image's program through the port's owner", async t => {
+t.test("a script can call the image's program through the actor that owns the shell", async t => {
   const volume = { name: 'signs', files: {} }
   await shell.port.askOrThrow('volume', volume)
   const id = await shell.startScript(

@@ -138,7 +138,7 @@ t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * tim
     t.strictSame(errors, [])
   })
 
-  // A whole cluster takes half a minute, so it is tested only by `npm run test:long`.
+  // The `kubernetes` workload simulates a whole cluster, which takes half a minute.
   for (const workload of ['kv', ...(isLong ? ['kubernetes'] : [])])
     await t.test(`seed 7 of ${workload} has the same trace hash as in Node`, async t => {
       const { page, faults: errors } = await open(t, `#sim=${workload}:7`)

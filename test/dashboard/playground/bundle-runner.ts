@@ -24,8 +24,8 @@ const workerScript = `
   })`
 
 /**
- * Returns all records up to `untilUs`. The cluster's code finishes loading after `lateBatches` batches, and the run
- * then continues at real speed.
+ * Runs the bundle until it reaches `untilUs`, and returns its records. The cluster's code finishes loading after
+ * `lateBatches` batches. A run without a target time then continues at real speed.
  */
 export async function playFromBundle(run: PlaygroundRun, untilUs: number, lateBatches = 0): Promise<readonly TraceRecord[]> {
   const worker = new Worker(workerScript, { eval: true, workerData: new URL('../../../resources/page/world.js', import.meta.url).href })

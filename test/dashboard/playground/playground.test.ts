@@ -205,7 +205,7 @@ t.test('the same seed and actions give the same records, however often the run p
   t.not(other.playground.hash, once.playground.hash)
 })
 
-t.test('an action with a word cue gives the same run as that action at the time of the match', async t => {
+t.test('an action that waits for a matching message gives the same run as that action scheduled at the time of the match', async t => {
   const kill = { action: 'kill', targets: ['control-0/scheduler'] }
   const words = 'scheduler POST bind'
   const planned = [

@@ -1,5 +1,5 @@
-// Tests a user's system in the playground. A link from `kabuki sim` must reproduce that run, and the views must show
-// the system's own facts and logs.
+// Tests a user's actor system in the playground. A link from `kabuki sim` must reproduce that run, and the views must
+// show the facts and logs that those actors publish.
 
 import t from 'tap'
 import { supervisorOf } from '../../../actors/supervisor.js'

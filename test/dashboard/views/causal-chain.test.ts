@@ -23,7 +23,10 @@ function runScenario(seed) {
   playground.run(6 * second)
   return { history, leader }
 }
-/** Returns the first run without a split vote, because the tests below assume an election that is decided in one term. */
+/**
+ * Returns the first run without a split vote, or else the run of seed 16. The tests below assume an election that is
+ * decided in one term.
+ */
 function findRunWithoutSplitVote(seed = 7) {
   const run = runScenario(seed)
   return leadersIn(run.history).at(-1).term === 2 || seed === 16 ? run : findRunWithoutSplitVote(seed + 1)

@@ -20,7 +20,10 @@ const timedMessage = (
   type = ''
 ): MessageRecord => message(atUs, from, to, kind, '', { sentUs, type, cause: cause?.id ?? 0 })
 
-/** Registers an actor. If several machines have an actor of that name, it is shown with its machine. */
+/**
+ * Builds the record of a running store member. If several machines have an actor of the same name, the breakdown
+ * includes the machine.
+ */
 const runningActor = (address: string): TraceRecord => {
   const fields = { address, actor: 'store', thread: address, state: 'running', reason: '', facts: {} } as const
   return { what: 'actor', atUs: 0, ...fields }

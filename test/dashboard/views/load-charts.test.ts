@@ -73,7 +73,7 @@ t.test('an empty history still has a chart, and actions and violated guarantees 
   t.end()
 })
 
-t.test('requests without recorded contents do not look like the total of reads and writes', t => {
+t.test('API requests without recorded contents get their own chart, separate from reads and writes', t => {
   const { charts } = buildLoadCharts(
     historyFrom([...exchange(0, 1_000, ''), ...exchange(second, 3_000, 'GET /api/v1/pods')]),
     0,

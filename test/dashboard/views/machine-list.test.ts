@@ -162,7 +162,7 @@ t.test('the visible time window contains the selected time, and moves only when 
   t.strictSame(windowContaining(100, 3, known, before), { fromUs: 0, toUs: 100 })
 })
 
-t.test('the timeline steps between events and draws a marker for each', async t => {
+t.test('the timeline steps between events, snaps to markers, and draws the markers that are inside the window', async t => {
   const sentence = (atUs, tone) => ({ atUs, tone, text: '', after: '', sinceUs: undefined, subject: '' })
   const sentences = [sentence(10, 'plain'), sentence(20, 'harm'), sentence(20, 'lead'), sentence(40, 'harm')]
   t.strictSame(

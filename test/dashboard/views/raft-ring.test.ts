@@ -25,7 +25,7 @@ const election = [
   store(a, second + 1500, { role: 'leader', term: 2, leader: a, ...log(10, 9) })
 ]
 
-t.test('roles, votes and reasons come from the messages; timers and older terms stay unknown', async t => {
+t.test('the Raft ring infers roles, votes and reasons from messages, and leaves timers and the terms of older entries unknown', async t => {
   const history = historyFrom(election)
   t.match(ringAt(history, 600_000), { headline: 'There is no leader: c2 is down, and the others are still waiting for its heartbeat.' })
   t.hasStrict(ringAt(history, second + 150), {

@@ -148,7 +148,7 @@ const cases: readonly (readonly [string, readonly TraceRecord[], readonly string
 for (const [title, records, lines, options] of cases)
   t.test(title, async t => t.strictSame(diagramOf(records, options).rows.map(lineOf), lines))
 
-t.test('only the messages that happened before the violation are shown', async t => {
+t.test('by default the diagram shows only the messages that could have caused the violation', async t => {
   const records = [
     tellMessage(1, 'd', 'c', 'first'),
     tellMessage(2, 'c', 'b', 'second'),
@@ -191,7 +191,7 @@ t.test('a change of a long value shows only the changed part', async t => {
   t.strictSame(factChanges({}, { constructor: 1 }), [{ name: 'constructor', before: undefined, after: '1' }])
 })
 
-t.test('the diagram of 100,000 records reads only the records that its rows need', async t => {
+t.test('the diagram of 100,000 records is built quickly and has only the latest rows', async t => {
   const changes = Array.from({ length: 20_000 }, (_, n) => actorState(10 * n + 5, 'a', { n }))
   const history = historyFrom([...started, ...heartbeats(0, 20_000), ...changes, verdict(199_995, 'a/x')].sort((a, b) => a.atUs - b.atUs))
   const startMs = performance.now()

@@ -187,7 +187,7 @@ t.test('a watcher is not behind for changes that it filters out', t => {
   t.end()
 })
 
-t.test('a kind is a system kind unless the user has objects of it, a client watches it or a watcher is stuck', t => {
+t.test('the Watches view marks a kind as system-only unless the user has objects of it, a client watches it or a watcher is stuck', t => {
   const clusterWide = { metadata: { namespace: undefined } }
   const cases = [
     ['pods', object('Pod', 'web'), false],

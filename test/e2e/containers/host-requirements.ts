@@ -23,8 +23,8 @@ export function containerSkipReason(): string | undefined {
 }
 
 /**
- * Returns the UID of a user with a range in /etc/subuid, or undefined if there is none. PostgreSQL needs such a range
- * to map other users.
+ * Returns the UID of a non-root user with a range in /etc/subuid, or undefined if there is none. Unless this process
+ * runs as root, only its own user qualifies. PostgreSQL needs such a range to map other users.
  */
 export function findUserWithSubuids(): number | undefined {
   const names = fs.existsSync('/etc/subuid') ? (fs.readFileSync('/etc/subuid', 'utf8').match(/^[^:#\n]+/gm) ?? []) : []

@@ -16,7 +16,7 @@ interface CsiRequest {
 
 export class FakeCsiDriver {
   readonly name: string
-  /** The volume operations that the driver has received, in order. */
+  /** The volume operations that the driver has received, in order, except for `NodeGetVolumeStats`. */
   readonly calls: { readonly name: string; readonly csiRequest: CsiRequest }[] = []
   /** The CSI node capabilities that the driver reports to the kubelet. 1 is STAGE_UNSTAGE_VOLUME. */
   capabilities: readonly number[] = [1]

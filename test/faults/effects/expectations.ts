@@ -34,7 +34,7 @@ export interface Variant {
   readonly extraArgument?: string
   /** A second fault to inject, without which the first has no visible effect. */
   readonly trigger?: object
-  /** The cluster would take minutes to recover, so the next cell gets a new one. */
+  /** The cluster would take minutes to recover, so the next cell of the fault matrix gets a new cluster. */
   readonly isFinal?: true
   readonly on: Partial<Record<TargetKind, Expectation | typeof inComponents>>
 }

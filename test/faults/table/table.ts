@@ -1,5 +1,6 @@
-// Runs every fault against every kind of target that it applies to, and checks how the cluster behaves. Without KABUKI_LONG, each row uses
-// only one kind of target. ONLY=cut runs the rows whose title contains that text.
+// Runs every fault against every kind of target that it applies to, and checks how the cluster behaves. Without
+// KABUKI_LONG, costly rows are skipped, and each other row uses only one kind of target. ONLY=cut runs the rows whose
+// title contains that text.
 
 import type { Test } from 'tap'
 import { isLong } from '../../long.js'
@@ -34,7 +35,10 @@ const titleOf = ({ fault: { action, ...options }, extraArguments = [], healActio
     ...(healAction ? ['and', healAction] : [])
   ].join(' ')
 
-/** In the short run, every second row uses its first kind of target, with a timed fault. The other rows rotate through the kinds. */
+/**
+ * In the short run, every second row uses its first kind of target, which is the only kind that can get a timed fault.
+ * The other rows rotate through the kinds. Costly rows are skipped.
+ */
 function isInShortRun(row: FaultRow, caseIndex: number, count: number): boolean {
   const rowIndex = rows.indexOf(row)
   return row.isCostly !== true && caseIndex === (rowIndex % 2 === 1 ? 0 : rowIndex % count)

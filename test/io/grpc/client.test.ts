@@ -159,7 +159,11 @@ t.test('a unary call returns the response, and each failure is classified as def
   const broken = harness.ask('unary', unary(url, 'Hang'))
   await until('the server receives the call', () => times('hang') > before)
   server.forceShutdown()
-  t.hasStrict(await broken, { ok: false, error: { definite: false } }, 'a call in flight when the connection breaks fails indefinitely')
+  t.hasStrict(
+    await broken,
+    { ok: false, error: { definite: false } },
+    'a connection that breaks during a call causes an indefinite failure'
+  )
 })
 
 t.test('a server that comes back is reached again', async t => {

@@ -64,7 +64,10 @@ export function parseFrames(bytes: Buffer): Frame[] {
 
 export type Serve = (exchange: Exchange, body: Uint8Array) => void
 
-/** Like the real port, this delivers a request only after all frames in the same chunk have been read. */
+/**
+ * Serves HTTP/2 on `socket`. As in the real HTTP port, a request is delivered only after all frames in the same chunk
+ * have been read.
+ */
 export function serveOn(socket: Duplex, serve: Serve, bodies = { remainingBytes: 16 * bodyBytesMax }): Http2Connection {
   let id = 0
   const host = { headBytesMax, bodyBytesMax, bodies, nextExchangeId: () => ++id, onExchangeStarted: () => undefined }

@@ -178,7 +178,7 @@ function h1(port: number, tls: object, method: string, path: string, body?: Uint
 
 t.teardown(() => rmSync(directory, { recursive: true, force: true }))
 
-t.test('certificates are created once with private permissions, and renewed when they expire or lack a name', async t => {
+t.test('certificates are created once with private permissions, and renewed when they are about to expire or lack a name', async t => {
   const pki = join(directory, 'pki')
   const first = await ensurePki({ directory: pki, nowMs })
   t.equal(statSync(pki).mode & 0o777, 0o700)
@@ -251,7 +251,7 @@ t.test('garbage from large bodies is collected once, when the thread is idle', a
   t.notOk(new Script('1 + 1', { cachedData, filename: 'another' }).cachedDataRejected)
 })
 
-t.test('the port serves HTTP/1.1 and HTTP/2 over TLS', async t => {
+t.test('the HTTP port serves HTTP/1.1 and HTTP/2 over TLS', async t => {
   const pki = await ensurePki({ directory: join(directory, 'tls'), nowMs })
   const otherPki = await ensurePki({ directory: join(directory, 'stranger'), nowMs })
   const { state, host, call, port } = await startServer(pki)
@@ -418,7 +418,7 @@ t.test('the port serves HTTP/1.1 and HTTP/2 over TLS', async t => {
   })
 })
 
-t.test('without TLS the port serves HTTP/1.1, with chunked encoding for streamed responses', async t => {
+t.test('without TLS, the HTTP port serves HTTP/1.1, with chunked encoding for streamed responses', async t => {
   const { state, host, call, port } = await startServer(undefined)
   t.teardown(() => host.close())
   const socket = connectTcp(port, '127.0.0.1')

@@ -25,7 +25,7 @@ let endpoints: readonly Destination[] = []
 const port = await PortHarness.start('sockets', loadSockets, { connection: () => ({ endpoints }) })
 t.teardown(() => port.kill())
 port.addresses.place({ range: `${net}.0/24`, machine: 'worker-1' })
-// The API has such an alias in a cluster whose primary IP family is IPv6.
+// Give 127.0.0.1 an IPv6 alias, as the API server has in a cluster whose primary IP family is IPv6.
 port.addresses.place({ range: 'fd00:10:244::a', twin: '127.0.0.1' })
 
 let connections = 0

@@ -375,7 +375,7 @@ t.test('a cut between two machines breaks their connections until it heals', { s
   same.destroy()
 })
 
-t.test("a port's sockets are closed when its owner exits", async t => {
+t.test('the sockets port closes its listeners and connections when its owner exits', async t => {
   const port = await start()
   const bound = await port.askOrThrow<SocketAddress>('listen', { transport: 'TCP', address: '127.0.0.1', port: 0, serves: 'echo' })
   const socket = connect(bound)

@@ -69,7 +69,8 @@ t.test('a proxy request reaches the right endpoint, and its response is relayed'
     metadata: { name: 'worker-1' },
     status: { addresses: [{ type: 'InternalIP', address: '127.9.2.1' }] }
   })
-  // Pods that are on no node get addresses reserved for documentation, which this test never contacts.
+  // The pod and the Service named "away" have an address outside the cluster. It is reserved for documentation, and
+  // this test never contacts it.
   await cluster.post(`${base}/pods`, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'away' }, spec: { containers } })
   await cluster.patch(`${base}/pods/away/status`, 'merge-patch+json', { status: { podIP: '192.0.2.1' } })
   const elsewhere = [{ addresses: [{ ip: '192.0.2.1' }], ports: [{ port: 80 }] }]

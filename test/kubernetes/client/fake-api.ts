@@ -49,7 +49,10 @@ export class FakeStore {
   requests: string[] = []
   /** Delays the watch events of one collection by `ms` milliseconds. */
   lag: { readonly collection: string; readonly ms: number } | undefined
-  /** A hook that is called for each request. If it returns a response, the server sends that instead of handling the request. */
+  /**
+   * A hook that is called for each request except watches. If it returns a response, the server sends that instead of
+   * handling the request.
+   */
   intercept: ((request: ApiRequest) => ApiResponse | undefined) | undefined
   #uidLast = 0
 

@@ -16,7 +16,7 @@ const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage
 const devices = { requests: [{ name: 'r', exactly: { deviceClassName: 'gpu.example.com' } }] }
 const ports = [{ name: 'http', port: 80, protocol: 'TCP' }]
 
-/** These objects give work to every controller that creates objects. */
+/** These objects give work to most of the controllers that create objects. */
 const initialObjects: readonly (readonly [resource: Resource<never>, name: string, spec: object])[] = [
   [
     resources.statefulSets,
@@ -133,7 +133,7 @@ function runScenario(injectFault: (cluster: ControllerTestCluster) => void = () 
     }
   })
   world.run(world.nowMs + 60_000)
-  // The claims of StatefulSets are expected to remain.
+  // The claims of the StatefulSet "db" are expected to remain, because the default retention policy keeps them.
   const remaining = [...history.objects.keys()].filter(key => !/leases|events|nodes|namespaces|serviceaccounts/.test(key))
   return [
     ...[...created].map(([collection, count]) => `${collection} ${count}`).sort(),

@@ -207,7 +207,7 @@ t.test('manually written Endpoints can be created before their Service, and are 
   t.strictSame(names(resources.endpoints), [])
 })
 
-t.test("a StatefulSet's service name replaces the subdomain of its template, even if it is empty", async t => {
+t.test("a StatefulSet's serviceName, even an empty one, replaces the subdomain of the pod template", async t => {
   const { cluster, create } = start()
   const spec = {
     ...statefulSetSpec,

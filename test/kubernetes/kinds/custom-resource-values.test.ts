@@ -57,7 +57,7 @@ function evaluate(kind: Kind, text: string): string[] {
   ]
 }
 
-t.test('no combination of custom schema and value makes validation throw', async t => {
+t.test('no combination of a schema and a value from custom-values.txt makes validation throw', async t => {
   const text = readFileSync(path, 'utf8')
   const schemas = [...text.matchAll(/^schema (.+)$/gm)].map(([, schema = '']) => kindOf(parse(schema) as object))
   const values = [...text.matchAll(/^ {2}(\S.*)$/gm)].map(([, value = '']) => value)

@@ -232,7 +232,7 @@ t.test('creating an object sets its server-owned metadata and initial status', a
     [namespace.spec?.finalizers, namespace.status, namespace.metadata.labels, namespace.metadata.generation],
     [['kubernetes'], { phase: 'Active' }, { a: 'b', 'kubernetes.io/metadata.name': 'x' }, undefined]
   )
-  t.equal(created(configMapKind, { data: {} }).metadata.generation, undefined, 'a kind without a spec has no generation')
+  t.equal(created(configMapKind, { data: {} }).metadata.generation, undefined, 'a ConfigMap has no generation')
 })
 
 t.test('an update increments the generation only for relevant changes and keeps spec and status separate', async t => {

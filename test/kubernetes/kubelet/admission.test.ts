@@ -100,7 +100,7 @@ t.test('preemption for a critical pod picks the fewest pods of the lowest QoS cl
   }
 })
 
-t.test('a pod that does not fit fails immediately and can be deleted without a grace period', async t => {
+t.test('a pod that does not fit fails, and its deletion does not wait for the grace period', async t => {
   const cluster = new Cluster()
   cluster.create('huge', requesting({ cpu: '5000' }))
   cluster.until('rejected', () => cluster.pod('huge')?.status?.phase === 'Failed')

@@ -33,7 +33,7 @@ interface InjectProtocol {
 const decoder = new TextDecoder()
 const encoder = new TextEncoder()
 
-/** Creates a separate network on each call. Listening on a port up to `privilegedMax` fails with EACCES. */
+/** Creates a separate network on each call. Listening on a TCP port from 1 to `privilegedMax` fails with EACCES. */
 export function simulatedPorts(privilegedMax = 0): { readonly ports: Record<string, SimPortFactory>; readonly loopback: Loopback } {
   const loopback: Loopback = { servers: new Map(), moved: new Map(), pages: new Map(), health: new Map() }
   const volumes = new Map<string, Map<string, string>>()

@@ -1,4 +1,5 @@
-// A fake container runtime with sandboxes and slow pulls, for a kubelet in the simulator. It records the calls that it receives.
+// A fake container runtime with sandboxes and slow pulls, for a kubelet in the simulator. It records image pulls,
+// container starts and changes to sandboxes.
 
 import { similarNames } from '../../../lib/containers/image-store/index.js'
 import type { RuntimeProtocol } from '../../../lib/containers/runtime/index.js'
@@ -18,7 +19,10 @@ const sizeBytes = 60_000_000
 
 export const imageNamed = (image: string): ImageStatus => ({ image, imageId: `${image}@sha256:1`, sizeBytes, user: '' })
 
-/** An image with `slow` in its name takes a minute; one with `private` needs the password `right`. Init containers exit at once. */
+/**
+ * Pulling an image with `slow` in its name takes a minute. Pulling one with `private` in its name needs the password
+ * `right`. Init containers exit at once.
+ */
 export function fakeRunc(): FakeRunc {
   const calls: string[] = []
   const configs: ContainerConfig[] = []

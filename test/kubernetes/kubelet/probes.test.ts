@@ -213,7 +213,7 @@ t.test('a liveness probe uses its own grace period, and a failed postStart hook 
   cluster.until('the hook failed', () => cluster.events('unheard').includes('Killing: FailedPostStartHook'))
   t.ok(cluster.events('unheard').includes('FailedPostStartHook: PostStartHook failed'))
   cluster.until('restarted', () => cluster.status('unheard')?.restartCount === 1)
-  t.hasStrict(cluster.status('answered'), { ready: true, restartCount: 0 }, 'any HTTP response counts as success for a hook')
+  t.hasStrict(cluster.status('answered'), { ready: true, restartCount: 0 }, 'an HTTP 500 response counts as success for a hook')
 })
 
 t.test('main containers stop first, and then sidecars in reverse order', async t => {

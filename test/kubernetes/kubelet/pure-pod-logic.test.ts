@@ -87,7 +87,7 @@ const viewOf = (states: Record<string, State>, more: Partial<PodView> = {}): Pod
   ...more
 })
 
-/** Returns a container that restarts on exit code 1 (`In`) or on any other code (`NotIn`). */
+/** Returns a pod spec whose container restarts on exit code 1 (`In`) or on any other code (`NotIn`). */
 const restarts = (operator: string): Partial<PodSpec> => ({
   containers: [{ name: 'app', restartPolicy: 'Never', restartPolicyRules: [{ action: 'Restart', exitCodes: { operator, values: [1] } }] }]
 })

@@ -26,7 +26,7 @@ t.test('a node registers, renews its lease and keeps its heartbeat', async t => 
   const heartbeat = (): string | undefined => cluster.get<Node>('/api/v1/nodes/worker-1')?.status?.conditions?.[0]?.lastHeartbeatTime
   const before = heartbeat()
   cluster.advance(100_000)
-  t.equal(heartbeat(), before, 'an unchanged node status is not written')
+  t.equal(heartbeat(), before, 'an unchanged node status is not written again within 100 s')
   cluster.advance(220_000)
   t.not(heartbeat(), before)
 })
@@ -126,7 +126,7 @@ t.test('a restarted kubelet adopts its pods and keeps their addresses', async t 
 })
 
 // A restarted kubelet must reserve all existing addresses before it allocates new ones.
-t.test("a restarted kubelet never reassigns a pod's address, in whatever order it lists the pods", async t => {
+t.test("a restarted kubelet does not give a running pod's address to a new pod that it lists first", async t => {
   const cluster = simulated()
   cluster.create('listed-first', { ...web, nodeName: '' })
   cluster.create('web', web)

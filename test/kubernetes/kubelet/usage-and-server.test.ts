@@ -40,7 +40,7 @@ t.test('container usage comes from annotations, or from requests plus observed w
   t.equal(sample(14_000).pods[0]?.containers[0]?.cpuSeconds, 7, 'CPU time accumulates')
 })
 
-t.test('the work meter reports recent CPU usage', async t => {
+t.test('the CPU meter reports recent CPU usage', async t => {
   const work = new CpuMeter()
   for (let ms = 0; ms < 15_000; ms += 100) work.add(50, 1e12 + ms)
   t.equal(work.cores(1e12 + 14_900), 0.5)

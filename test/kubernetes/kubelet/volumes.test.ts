@@ -260,7 +260,7 @@ t.test("a running pod's token is renewed after 80% of its lifetime", async t => 
   t.ok(tokenIssuedAt() > second)
 })
 
-t.test('a pod starts as soon as its missing Secret is created, however long it has waited', async t => {
+t.test('a pod starts as soon as its missing Secret is created, even after a long wait', async t => {
   const cluster = new Cluster()
   cluster.create('web', {
     containers: [{ name: 'app', image: 'busybox', command: ['sleep', '1000'], volumeMounts: [{ name: 'key', mountPath: '/key' }] }],

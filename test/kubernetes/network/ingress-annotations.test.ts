@@ -22,7 +22,7 @@ t.teardown(() => claimed.release())
 const skip = claimed.loopback === 'one' && 'this system has only 127.0.0.1'
 const address = `127.${claimed.podOctet}.255.1`
 
-/** Starts a backend that responds with its name and the request's Host and X-Forwarded-Prefix headers. */
+/** Starts a backend that responds with its name and the request's Host and X-Forwarded-Prefix headers. It never responds to `/slow`. */
 const backend = (name: string): Promise<http.Server & { readonly port: number }> =>
   new Promise(resolve => {
     const server = http.createServer(({ url, headers }, response) => {

@@ -154,8 +154,8 @@ t.test('quantity arithmetic is exact', async t => {
   t.equal(formatQuantity(addQuantities(quantity('0'), quantity('1Gi'))), '1Gi')
   t.equal(compareQuantities(quantity('1Gi'), quantity('1G')), 1)
   t.equal(compareQuantities(quantity('1000m'), quantity('1')), 0)
-  t.equal(milliValue(quantity('100u')), 1, 'thousandths are rounded up')
-  t.equal(unitValue(quantity('1.1')), 2, 'whole units are rounded up')
+  t.equal(milliValue(quantity('100u')), 1, 'a fraction of a thousandth is rounded up')
+  t.equal(unitValue(quantity('1.1')), 2, 'a fraction of a unit is rounded up')
   t.equal(formatQuantity(roundUpToMilli(quantity('1.0001'))), '1001m')
   fc.assert(
     fc.property(

@@ -26,7 +26,7 @@ t.test('every served kind has a schema with apiVersion, kind and metadata', asyn
   for (const name of metaModels) t.ok(models[name], name)
 })
 
-t.test('every schema reference resolves, and every list has a list type', async t => {
+t.test('every schema reference resolves, and lists have a list type, except for items fields and meta/v1 types', async t => {
   const dangling: string[] = []
   const withoutListType: string[] = []
   let references = 0
@@ -49,7 +49,7 @@ t.test('every schema reference resolves, and every list has a list type', async 
   t.strictSame(withoutListType, [])
 })
 
-t.test('every list map key is a property that is required or has a default', async t => {
+t.test('every list map key is required or has a default, with four known exceptions', async t => {
   const violations: string[] = []
   for (const [name, model] of Object.entries(models)) {
     for (const [field, { listType, listMapKeys, items }] of Object.entries(model.properties ?? {})) {

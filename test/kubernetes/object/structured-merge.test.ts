@@ -273,10 +273,10 @@ t.test('managedFields from a client replace or clear the live entries, unless th
     ['an entry without fieldsType is ignored', [entry({ fieldsType: undefined })], live],
     ['an entry without apiVersion is ignored', [entry({ apiVersion: '' })], live],
     ['an entry with an unknown operation is ignored', [entry({ operation: 'Burn' })], live],
-    ['an entry with a malformed step is ignored', [entry({ fieldsV1: { 'f:spec': { size: {} } } })], live],
+    ['an entry with a malformed path element is ignored', [entry({ fieldsV1: { 'f:spec': { size: {} } } })], live],
     ['an entry with a malformed key is ignored', [entry({ fieldsV1: { 'k:{"a"': {} } })], live],
     [
-      'steps are canonicalized and unknown ones are dropped',
+      'path elements are canonicalized and unknown ones are dropped',
       [entry({ fieldsV1: { 'k:{"b": 1, "a": 2}': { '.': {} }, 'z:1': {} } })],
       [entry({ fieldsV1: { 'k:{"a":2,"b":1}': {} } })]
     ],

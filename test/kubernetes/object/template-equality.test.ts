@@ -1,4 +1,5 @@
-// Controllers compare pod templates without a schema. This checks their table against every field of the schema.
+// Controllers compare pod templates with `templatesEqual`, which uses no schema. This test checks, field by field, that
+// it agrees with a comparison that uses the schema.
 
 import t from 'tap'
 import { createValidators, semanticEqual, templatesEqual, withSpellingOf, withZeros } from '../../../lib/kubernetes/object/index.js'

@@ -228,7 +228,8 @@ t.test('each proxy mode distributes connections by its own algorithm', async t =
   const [rule] = rulesOf(service({}), [slice([...two, ['127.8.3.5', 'worker-3']])], nodeView)
   if (rule === undefined) return t.fail('the Service should have a rule')
   const clients = Array.from({ length: 12 }, (_, index) => `127.8.1.${index}`)
-  // The columns are the endpoints tried per connection, the distinct endpoints that twelve clients get, and those that one client gets.
+  // After the mode, the columns count the endpoints offered per connection, the distinct first choices of twelve
+  // clients, and the distinct first choices of one client that connects twelve times.
   const rows: [mode: string, tries: number, byAll: number, byOne: number][] = [
     ['userspace', 3, 3, 3],
     ['iptables', 1, 3, 3],

@@ -84,7 +84,7 @@ t.test('an unschedulable pod is not retried until a suitable node appears', asyn
   }
 })
 
-t.test('the PodScheduled condition is written only when its message changes', async t => {
+t.test('the PodScheduled condition is not written again while its message stays the same', async t => {
   const { world, store, put, remove } = setUp(9)
   put(node('x'))
   put(pod('p', { requests: { cpu: '4' }, spec: {} }))

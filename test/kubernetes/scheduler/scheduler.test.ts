@@ -125,7 +125,7 @@ t.test('the queue orders pods by priority and age, and handles back-off, events 
   t.strictSame(names(200), ['d', 'a'], 'a pod in back-off is popped when no other pod is ready')
 
   queue.failed('uid-b', 1000)
-  t.strictSame(names(1999), [], 'the back-off after an error is never cut short')
+  t.strictSame(names(1999), [], 'the back-off after an error is not cut short when no other pod is ready')
   t.equal(queue.dueMs(), 2000)
   t.ok(queue.hasNext(2000))
   t.strictSame(names(2000), ['b'])

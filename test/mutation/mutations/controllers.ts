@@ -1,4 +1,4 @@
-// Planted bugs in API clients: informers, controllers and the scheduler.
+// Planted bugs in informers, controllers and the binding of pods to nodes.
 
 import type { Mutation } from '../mutation.js'
 

@@ -1,4 +1,4 @@
-// Planted bugs in membership changes: which members count towards a quorum, and who decides that.
+// Planted bugs in membership changes, such as counting the wrong members towards a quorum, and one in the leader's read lease.
 
 import type { Mutation } from '../mutation.js'
 

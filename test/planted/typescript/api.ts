@@ -1,5 +1,5 @@
 // A minimal API client for the cluster in $KUBECONFIG, which must be a JSON file. A client library would add a second
-// of load time to every plan.
+// of load time to every plan that `explore` runs.
 
 import { readFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'

@@ -269,7 +269,7 @@ export const messageCases: readonly SemanticsCase[] = [
     }
   },
   {
-    name: 'each incarnation gets its own sequence of random numbers',
+    name: 'actors get distinct random numbers between 0 and 1',
     async run(t, h) {
       await h.start(a, 'puppet', { init: [{ do: 'random' }, { do: 'random' }] })
       await h.start(b, 'puppet', { init: [{ do: 'random' }] })

@@ -10,8 +10,8 @@ const packr = new Packr({ sequential: true })
 const unpackr = new Unpackr({ sequential: true, structures: [] })
 
 /**
- * Runs the semantics tests in the simulator. Each case has its own seed, and half of them serialize their messages as
- * real threads do.
+ * Runs the semantics tests in the simulator. Each case has its own seed, and about half of the cases serialize their
+ * messages as real threads do.
  */
 class SimHarness implements Harness {
   readonly skipTime = true

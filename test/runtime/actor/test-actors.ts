@@ -56,8 +56,8 @@ export type PuppetAction =
   | { readonly do: 'random' }
   | { readonly do: 'throw'; readonly text: string }
   | { readonly do: 'release'; readonly text: string } // Replies to the held requests without removing them from the list.
-  | { readonly do: 'push'; readonly items: number } // Pushes items into every stream that the puppet serves.
-  | { readonly do: 'end' } // Ends every stream that the puppet serves.
+  | { readonly do: 'push'; readonly items: number } // Pushes items into every stream that the puppet serves with `how: 'push'`.
+  | { readonly do: 'end' } // Ends every stream that the puppet serves with `how: 'push'`.
   | { readonly do: 'stop'; readonly reason: string }
 
 export interface FeedOptions {

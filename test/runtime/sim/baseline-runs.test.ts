@@ -11,7 +11,7 @@ import { runSeed as storeSeed } from '../../../lib/simulation/node/store-seed.js
 import { runSeedRequest, type WorkloadName, workloads } from '../../../lib/workloads/index.js'
 import { isLong } from '../../long.js'
 
-t.test('without faults, every write is acknowledged and the expected number of operations runs', async t => {
+t.test('without faults, no write is indeterminate and the expected number of operations runs', async t => {
   const rows: [WorkloadName, number][] = [
     ['kv', 150],
     ['txn', 70],
@@ -54,7 +54,7 @@ t.test('every fault kind of a workload is injected when it is selected', async t
   }
 })
 
-t.test('a cluster without faults acknowledges every request and has no eviction or failover', async t => {
+t.test('a cluster without faults has no indeterminate write, eviction or failover', async t => {
   const options = { faults: [], forMs: 20_000, plan: { calmMs: 5_000, thinkMs: 600 } }
   const { violations, acknowledged, inDoubt, events } = clusterSeed(1, { workload: 'kubernetes', options })
   t.strictSame(violations, [])

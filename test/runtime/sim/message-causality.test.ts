@@ -70,7 +70,7 @@ t.test('the cause of a message is preserved across a timer and a sleep', async t
   t.hasStrict(runSteps('sleep').causesOfText('slept'), ['hear', 'sleep'])
 })
 
-t.test('messages from a periodic timer or a long timer have no cause', async t => {
+t.test('messages from a long timer, or from a periodic timer after its first tick, have no cause', async t => {
   const { messages } = runSteps('clock')
   const ticks = messages.filter(({ text }) => text === 'tick')
   t.ok(ticks.length > 10)

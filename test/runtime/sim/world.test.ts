@@ -56,7 +56,7 @@ t.test('the same seed gives the same run', async t => {
   t.equal(hashes.size, seeds.length, 'different seeds give different runs')
 })
 
-t.test('under any faults, acknowledged writes are kept, rejected writes are not, and all ledgers recover', async t => {
+t.test('under random faults, acknowledged writes are kept, rejected writes are not, and all ledgers recover', async t => {
   let acknowledged = 0
   let recoveries = 0
   const faults = new Set<string>()

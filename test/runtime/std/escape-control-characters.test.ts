@@ -19,7 +19,7 @@ t.test('control and bidirectional characters are escaped, and other text is unch
   t.equal(toPrintableLine('one\r\n  two\x1b\n'), 'one two\\u001b')
 })
 
-t.test('commands print only through the output module', async t => {
+t.test('commands print through the output module, apart from the listed exceptions', async t => {
   // The exceptions write cursor movements, an archive, or a line for their parent process.
   const allowedWrite = /\\x1b|archiveOf\(/
   const files = readdirSync('bin', { recursive: true, encoding: 'utf8' }).filter(file => file.endsWith('.ts'))

@@ -10,7 +10,7 @@ class Item implements LinkedQueueNode<Item> {
   }
 }
 
-t.test('a chain is first in, first out, and items pushed during iteration go into the next batch', async t => {
+t.test('a linked queue is first in, first out, and items pushed during iteration go into the next batch', async t => {
   const chain = new LinkedQueue<Item>()
   t.ok(chain.isEmpty)
   t.equal(chain.takeAll(), undefined)

@@ -6,7 +6,7 @@ import t from 'tap'
 const segmentBytes = 24 << 20
 const journalUrl = new URL('../../../lib/runtime/threads/disk/journal.js', import.meta.url)
 
-// Each read is followed by two collections, because the second waits until the buffers of the first are freed.
+// Each read is followed by two garbage collections, because the second waits until the buffers that the first collected are freed.
 const program = `const { Journal } = await import(${JSON.stringify(journalUrl)})
   const journal = new Journal(process.argv[1], new SharedArrayBuffer(8))
   const read = () => (bytes => [bytes.length, bytes.at(-1)])(journal.readSegment(1))

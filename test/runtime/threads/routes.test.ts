@@ -7,7 +7,10 @@ import type { ThreadDirectory } from '../../../lib/runtime/threads/control-proto
 import type { Link } from '../../../lib/runtime/threads/links/link.js'
 import { type NetworkEvents, ThreadNetwork } from '../../../lib/runtime/threads/links/network.js'
 
-/** Creates the network of thread 1, whose only link records what is sent. The directory places the actors in `running` in thread 2. */
+/**
+ * Creates the network of thread 1, whose only link records what is sent. Route lookups return thread 2 for the
+ * addresses in `running`, and null for all others.
+ */
 function setUp(running: readonly string[] = []) {
   const sent: unknown[] = []
   const lookups: string[] = []

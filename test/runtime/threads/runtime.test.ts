@@ -67,7 +67,7 @@ test('the main thread frees the memory of killed threads', async (t, h) => {
   t.ok(isFreed)
 })
 
-test('the main thread does not store the facts of ports, because it does not track their exit', async (t, h) => {
+test('the main thread does not store the facts of port actors, because it does not track their exit', async (t, h) => {
   await h.start(a)
   for (const address of [a, `${a}:http`]) await h.runtime.shown(address, { listeners: 1 }, 0)
   t.strictSame([h.runtime.facts.of(a), h.runtime.facts.of(`${a}:http`)], [{ listeners: 1 }, undefined])

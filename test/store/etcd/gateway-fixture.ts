@@ -18,12 +18,12 @@ interface Watched {
   readonly sink: Sink<unknown>
 }
 
-/** The fake store's handlers, by message type. Other message types are unknown to it. */
+/** Handlers for the fake store, by message type. They add to or replace the default handlers in `startStore`. */
 type StoreHandlers = Record<string, (body: any) => unknown>
 
 export class GatewayFixture {
   readonly host: TestHost
-  /** The stream frames that the gateway sent to the port, each with the id of its call. */
+  /** The stream frames that the gateway sent to the fake gRPC port, each with the id of its call. */
   readonly sent: { id: number; message: any; frame: Uint8Array }[] = []
   readonly ended = new Map<number, { code: number; text: string }>()
   readonly responses = new Map<number, any>()

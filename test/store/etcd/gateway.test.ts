@@ -6,7 +6,7 @@ import { failIndefinitely, type Rejection, reject } from '../../../lib/runtime/a
 import { clusterIdOf, memberIdOf } from '../../../lib/store/etcd/index.js'
 import { GatewayFixture, kv, member, storeStatus } from './gateway-fixture.js'
 
-t.test("the gateway listens on its machine's port, and every response has a complete header", async t => {
+t.test("the gateway listens on its machine's TCP port, and a range response has a complete header", async t => {
   const fixture = await new GatewayFixture({ range: () => ({ kvs: [kv('a', 7)], count: 1, more: false, revision: 9 }) }).ready()
   t.hasStrict(fixture.listened, { address: '127.0.0.1', port: 5001, methods: { '/etcdserverpb.Watch/Watch': { requestStream: true } } })
   const response = await fixture.awaitResponse(fixture.call('KV/Range', { key: 'a' }))

@@ -182,7 +182,7 @@ t.test('each type of request is allowed only for callers with the required permi
   )
 })
 
-t.test('a token is valid until its user changes, it expires from disuse, or the member restarts', async t => {
+t.test("a token is valid until its user's password changes, it expires from disuse, or the member restarts", async t => {
   const disk = new FakeDisk()
   const harness = startWithAuth(disk)
   const authRevision = (): number => sendAndSettle(harness, 'auth', { type: 'status' }).authRevision

@@ -266,7 +266,7 @@ export function startLeader(args?: Partial<StoreArgs>): MemberHarness {
   return harness
 }
 
-/** Makes the first peer acknowledge all entries that were sent to it. */
+/** Makes the first peer acknowledge the last append that was sent to it. */
 export function acknowledgeLastAppend(harness: MemberHarness): void {
   const append = harness.sentRaftMessages().findLast(message => message.type === 'append' && message.to === peers[0])
   if (append?.type !== 'append') throw new Error('no append')

@@ -65,7 +65,7 @@ t.test('the leader demotes a rejoining member without its acknowledgement, and p
   t.hasStrict(harness.failureOf(harness.deliver('rejoin', undefined, fourthMember)), { code: 'member not found' })
 })
 
-// A member that has lost its log only knows the founding members, and none of them may be the leader.
+// A member that has lost its log knows only the founding members, and the leader might not be one of them.
 t.test('a follower redirects a rejoining member to the leader', async t => {
   const harness = new MemberHarness([self, ...peers])
   harness.settle()

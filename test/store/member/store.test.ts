@@ -237,7 +237,7 @@ t.test('a deposed leader reports its pending writes as indeterminate', async t =
   )
 })
 
-// This includes segments that start with a snapshot marker, and segments that follow a torn one.
+// The deleted segments include those that start with a snapshot marker, and those that follow a torn segment.
 t.test('a member deletes the log segments that a snapshot covers, and restarts from that snapshot', async t => {
   const disk = new FakeDisk()
   const args = { snapshots: { entriesMax: 10, bytesMax: 1 << 20 }, segmentBytesMax: 500 }

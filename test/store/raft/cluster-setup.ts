@@ -42,7 +42,7 @@ export function proposeMany(cluster: RaftTestCluster, id: string, count: number,
 export const ofType = <T extends Message['type']>(messages: readonly Message[], type: T): Extract<Message, { type: T }>[] =>
   messages.filter((message): message is Extract<Message, { type: T }> => message.type === type)
 
-/** Delivers only vote messages, and only until `id` has won. */
+/** Makes `id` campaign until it has won. Vote and pre-vote messages are delivered until then, and all other messages are dropped. */
 export function electByVotesOnly(cluster: RaftTestCluster, id: string): void {
   for (let i = 0; i < 5 && !cluster.raft(id).isLeader; i++) {
     cluster.act(id, raft => raft.campaign())

@@ -147,7 +147,7 @@ function maybeInjectFault(cluster: RaftTestCluster, rates: FaultRates, random: R
   if (rates.coups > 0 && random() < rates.coups) deposeLeader(cluster, random)
 }
 
-/** Randomly changes the membership, transfers leadership, wipes disks and rejoins members. */
+/** Randomly changes the membership, transfers leadership, wipes disks, and makes members with wiped disks rejoin. */
 function maybeChangeMembership(cluster: RaftTestCluster, { changes, joints, losses, transfers }: FaultRates, random: Random): void {
   if (changes > 0 && random() < changes) {
     const leader = pick(random, cluster.leaders.length === 0 ? cluster.ids : cluster.leaders)
@@ -193,9 +193,9 @@ function randomChange(cluster: RaftTestCluster, random: Random): MembershipChang
 }
 
 /**
- * Returns whether a majority with intact disks remains if `id` loses its disk or is removed, under any membership that
- * may apply by then. No protocol could recover otherwise. `id` is undefined for a joint change, which may remove and
- * add several members.
+ * Returns whether a majority with intact disks is certain to remain if `id` loses its disk or is removed, under any
+ * membership that may apply by then. No protocol could recover without that majority. `id` is undefined for a joint
+ * change, which may remove and add several members.
  */
 function canLose(cluster: RaftTestCluster, id: string | undefined): boolean {
   const { voters } = cluster.membership

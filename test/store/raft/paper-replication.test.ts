@@ -190,7 +190,7 @@ t.test('5.5: a candidate repeats its request to servers that did not respond', a
   t.ok(node.sentOfType('preVote').filter(({ to }) => to === 'e').length >= 2)
 })
 
-t.test('5.6: a leader commits nothing on its own, however much time passes', async t => {
+t.test('5.6: the passing of time alone does not make a leader commit an entry', async t => {
   const node = new SingleMember().becomeLeader()
   node.raft.propose(encoder.encode('x'))
   node.processReady().tick(30)

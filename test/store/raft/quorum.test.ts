@@ -21,7 +21,7 @@ import { isQuorum, quorumsIntersect } from './test-cluster.js'
 
 const sizes = [1, 2, 3, 4, 5, 6, 7]
 
-t.test('two majorities always share a member, and a majority survives the loss of any minority', async t => {
+t.test('a majority is the smallest size at which any two sets of members overlap', async t => {
   for (const size of sizes) {
     t.ok(2 * majority(size) > size, `two majorities of ${size} overlap`)
     t.ok(2 * (majority(size) - 1) <= size, `the majority of ${size} is minimal`)

@@ -213,7 +213,7 @@ class ScriptRunner {
     return text
   }
 
-  /** Drops all messages, or those on the link `a>b`. */
+  /** Drops the messages on the given link, written as `a>b`, or all messages if no link is given. */
   #drop([link]: readonly string[]): string[] {
     const { network } = this.#activeCluster
     const dropped = network.filter(({ from, to }) => link === undefined || link === `${from}>${to}`)

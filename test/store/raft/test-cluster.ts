@@ -1,8 +1,9 @@
 // A cluster of Raft members whose network and disks are plain arrays. A test advances it one event at a time, and
 // Raft's safety properties are checked after every event.
 //
-// Messages that a member may send before its save leave at once. The others leave only when the test lets the save
-// finish. After a crash, the disk keeps a prefix of the unfinished save, whose length the test chooses.
+// Messages that a member may send before its save leave at once. The others leave when the save finishes, which the
+// test controls if `asyncSave` is set. After a crash, the disk keeps a prefix of the unfinished save, whose length the
+// test chooses.
 
 import { assert } from '../../../lib/runtime/std/index.js'
 import {
@@ -268,7 +269,10 @@ export class RaftTestCluster {
     return accepted
   }
 
-  /** Removes the message at index `at` from the network, and delivers it unless its link is cut. */
+  /**
+   * Delivers the message at index `at` of the network, unless its link is cut. The message is removed from the network
+   * unless `again` is set.
+   */
   deliver(at: number, again = false): void {
     const message = this.network[at]
     if (message === undefined) return

@@ -14,7 +14,7 @@ import type { StoreRef, StoreWatch, StoreWatchBatch } from '../../../lib/store/s
 
 export interface ProbeProtocol {
   ask(request: { readonly to: string; readonly type: string; readonly body?: unknown; readonly timeoutMs: number }): Outcome<unknown>
-  /** Opens a watch and reads it, unless `held`. */
+  /** Opens a watch and starts reading it. If `held` is set, reading starts only on `release`. */
   watch(request: WatchRequest): Outcome<null>
   /** Reads a watch that was held. */
   release(watch: { readonly name: string }): void

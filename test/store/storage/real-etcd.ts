@@ -125,7 +125,7 @@ export class RealEtcd {
     }
   }
 
-  /** Kills a member immediately, as a power loss would. */
+  /** Kills a member's process with SIGKILL, and waits until it has exited. */
   async kill(url: string): Promise<void> {
     const { process } = this.#memberAt(url)
     const exited = new Promise(resolve => process.once('exit', resolve))
@@ -192,7 +192,7 @@ export class RealEtcd {
 
 let portNext = 13_000 + (process.pid % 200) * 15
 
-/** Returns ports that this process has not handed out before. They are below the ephemeral range, which starts at 32,768. */
+/** Returns free TCP ports that this process has not handed out before. They are below the ephemeral range, which starts at 32,768. */
 async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = []
   while (ports.length < count) {

@@ -1,5 +1,5 @@
-// Runs the conformance suite against our own store in three ways: on threads through the leader, in the simulator
-// through a follower, and through its etcd gateways with the `etcd-storage` actor.
+// Runs the conformance suite against our own store in three ways: on threads through its first member, in the simulator
+// through its second member, and through its etcd gateways with the `etcd-storage` actor.
 
 import { load } from '../../../actors/catalog.js'
 import type { EtcdArgs } from '../../../actors/etcd.js'

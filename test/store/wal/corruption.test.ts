@@ -1,4 +1,4 @@
-// Tests that recovery detects any corruption of the write-ahead log, and does not mistake a torn write for corruption.
+// Tests that recovery detects corruption of the write-ahead log, and does not mistake a torn write for corruption.
 
 import t from 'tap'
 import { crc32c, integerBelow, seededRandom } from '../../../lib/runtime/std/index.js'

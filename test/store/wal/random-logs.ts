@@ -20,7 +20,7 @@ export const verdictOf = (segments: readonly WalSegment[], owner: WalIdentity = 
   return recovery.finish()
 }
 
-/** Recovers the segments, and throws if they belong to another member or cluster. */
+/** Recovers the segments, and throws if they belong to another member or cluster, or have a newer format. */
 export const recover = (segments: readonly WalSegment[], owner?: WalIdentity): WalRecovered | WalDamaged => {
   const verdict = verdictOf(segments, owner)
   if (verdict.verdict === 'foreign') throw new Error(verdict.reason)

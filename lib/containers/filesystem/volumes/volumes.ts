@@ -56,7 +56,10 @@ export class ShellVolumes {
     return this.#mounts.get(name)
   }
 
-  /** Creates a volume or replaces its content. Rejects if the volume cannot be used. Only on-disk volumes wait for I/O. */
+  /**
+   * Creates a volume or opens an existing one. An in-memory volume gets the new content, unless `ifAbsent` is set.
+   * Rejects if the volume cannot be used. Only on-disk volumes wait for I/O.
+   */
   async set(volume: ShellVolume): Promise<Mount> {
     const { name, folder, lasts = false, isOnPodDisk = false, isOfOtherThread = false } = volume
     if (!this.#mounts.has(name) && this.#mounts.size >= volumesMax) throw new Error('there are too many volumes')
@@ -188,8 +191,8 @@ export class ShellVolumes {
   }
 
   /**
-   * Checks a path against its hostPath `type`, and creates it if the type asks for that. Returns the kubelet's error
-   * message on failure.
+   * Checks a path against its hostPath `type`, and creates it if the type asks for that. With `mountAt`, it instead
+   * mounts the block device at that path, and `type` is the filesystem type. Returns an error message on failure.
    */
   async provide({ volume, path, type, mountAt }: VolumePathRequest): Promise<string | undefined> {
     const mount = await this.set(volume)
@@ -205,7 +208,10 @@ export class ShellVolumes {
     return undefined
   }
 
-  /** Removes a volume. Its files are deleted unless they are managed externally. */
+  /**
+   * Removes a volume. Its files are deleted unless they are managed externally, or are in the pod's folder, which the
+   * kubelet removes.
+   */
   async remove(name: string): Promise<void> {
     if (this.#emptyDirs.has(name))
       return this.#serialize(name, async () => {

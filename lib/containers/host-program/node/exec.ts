@@ -4,7 +4,7 @@ import type { SessionInput } from '../../../io/http/index.js'
 import type { ContainerSession, ExecCommand, ExecResult, SessionResult } from '../../../kubernetes/kubelet/index.js'
 import type { OutputWriter, RunningProgram } from './running-program.js'
 
-/** Sends a request to the port that holds the client's connection. */
+/** Sends a request to the I/O port actor that holds the client's connection. `hear` reads input, and `say` writes output. */
 type ClientRequester = (type: 'hear' | 'say', body: object) => Promise<unknown>
 
 const outputBytesMax = 1 << 20

@@ -1,8 +1,8 @@
 // Connects a host program to the cluster's network.
 //
 // The program listens on 127.0.0.1, and the address table maps its pod's ports there. Clients therefore obey link
-// faults and policies, a port that is not open yet refuses connections, and no data passes through kabuki. Outgoing
-// calls go through listeners on 127.0.0.1, which connect from the pod's address.
+// faults and policies, a port that is not open yet refuses connections, and only connections from real containers need
+// a relay. Outgoing calls go through listeners on 127.0.0.1, which connect from the pod's address.
 //
 // `close` removes all of these listeners and table entries.
 

@@ -198,7 +198,10 @@ export class ImageCache {
     return bytes
   }
 
-  /** Creates the cache's folders. This runs before every operation, because users may delete the cache at any time. */
+  /**
+   * Creates the cache's folders. This runs before every use of a lock or scratch folder, because users may delete the
+   * cache at any time.
+   */
   #ensureFolders(): void {
     fs.mkdirSync(this.folder, { recursive: true, mode: 0o700 })
     const { uid, mode } = fs.statSync(this.folder)

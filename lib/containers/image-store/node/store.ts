@@ -1,7 +1,7 @@
 // Stores a user's images for all of their clusters. Images are pulled or loaded, unpacked, and retained while
 // containers use them.
 //
-// All methods except `status` and `list` must run in the user namespace, where files can have the owners that the image
+// `pull`, `use`, `load` and `remove` must run in the user namespace, where files can have the owners that the image
 // specifies.
 
 import { dialHost, hasOwnNetwork, runOnHost } from '../../../io/network/index.js'

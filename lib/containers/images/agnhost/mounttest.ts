@@ -41,7 +41,10 @@ export function* mounttest(process: ProgramContext, args: readonly string[]): Fl
   return {}
 }
 
-/** Rereads the file until it has the expected content or the retry time has passed. */
+/**
+ * Rereads the file until the retry time has passed. It stops earlier when the file has the expected content, unless
+ * `break_on_expected_content` is false.
+ */
 function* pollContent(process: ProgramContext, path: string, flags: GoFlags, ok: boolean): Flow<void> {
   const untilMs = process.nowMs + flags.number('retry_time', 180) * 1000
   const stopsOnMatch = flags.text('break_on_expected_content', 'true') !== 'false'

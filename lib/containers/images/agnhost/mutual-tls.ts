@@ -14,7 +14,7 @@ function fail(process: ProgramContext, message: string): ProgramHandlers {
   return {}
 }
 
-/** Returns the values of these flags, or none if one is missing. */
+/** Returns the values of the flags in `names`, or an empty array if any of them is missing. */
 function requiredFlags(args: readonly string[], names: string): readonly string[] {
   const flags = new GoFlags(args, names)
   const values = names.split(' ').map(name => flags.text(name))

@@ -95,8 +95,8 @@ function* servingCertificate(process: ProgramContext): Flow<Certificate | string
 const retryMs = 5_000
 
 /**
- * The chart's last step. It dry-runs the creation of a CertificateRequest (a Certificate before 1.18), which proves
- * that the webhook is reachable and trusted.
+ * The check that runs at the end of a Helm install. It dry-runs the creation of a CertificateRequest (a Certificate
+ * before cert-manager 1.18), which proves that the webhook is reachable and trusted.
  */
 const startupapicheck: Program = {
   start(process) {

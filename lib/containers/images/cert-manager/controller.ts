@@ -65,7 +65,10 @@ export class CertificateController {
     return succeeded
   }
 
-  /** Ensures that an Ingress owns exactly the Certificates that it requests. Certificates that it does not own are left alone. */
+  /**
+   * Ensures that an Ingress with an issuer annotation owns exactly the Certificates that it requests. Certificates that
+   * it does not own are left alone.
+   */
   *#reconcileIngress(meta: InformerMetadata): Flow<boolean> {
     const ingress = yield* this.#informer.read<Ingress>(ingressesPath, meta)
     const desired = ingress && certificatesFor(ingress)

@@ -1,6 +1,6 @@
 // A stand-in for nginx that serves files and proxies requests. It reads its configuration at startup and on SIGHUP, and
-// reads served files on every request. `configuration.ts` defines the supported directives, and any other is rejected
-// at startup.
+// reads served files on every request. `configuration.ts` lists the directives that are supported or ignored. Any other
+// directive is rejected at startup.
 
 import { formatTime } from '../../../kubernetes/object/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'

@@ -8,7 +8,10 @@ export type RewriteRule =
   | { readonly kind: 'set'; readonly name: string; readonly value: string }
   | { readonly kind: 'rewrite'; readonly pattern: RegExp; readonly to: string; readonly flag: string }
 
-/** The result is undefined if the URI is unchanged. 'again' means that the location must be matched again. */
+/**
+ * The result is undefined if no `rewrite` rule matched. 'again' means that the location must be matched again, and
+ * 'stay' that the current location handles the new URI.
+ */
 export type RewriteResult =
   | { readonly kind: 'again' | 'stay' }
   | { readonly kind: 'redirect'; readonly code: number; readonly to: string }

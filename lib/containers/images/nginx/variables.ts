@@ -11,14 +11,14 @@ import { evaluateMap, type VariableMap } from './maps.js'
 /** The state of one request while the server handles it. */
 export interface RequestContext {
   readonly process: ProgramContext
-  request: HttpRequest // A `rewrite` directive replaces this.
+  request: HttpRequest // The current request. A `rewrite` directive replaces it with a copy that has the new path.
   readonly originalPath: string // The path as the client sent it.
   readonly isSecure: boolean // True if the request arrived over TLS.
   readonly variables: Map<string, string> // The variables that `set` directives have assigned.
   readonly maps: ReadonlyMap<string, VariableMap>
   isRewritten: boolean
   readonly serverName: string
-  uri: string // Internal redirects change this.
+  uri: string // The normalized request path. Rewrites, `try_files` and internal redirects change it.
   root: string
   readonly requestCount: number // The number of earlier requests, which is used to choose an upstream server round-robin.
 }

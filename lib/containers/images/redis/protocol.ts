@@ -52,7 +52,10 @@ export function decodeCommand(text: string): { readonly args: readonly string[];
   return { args, rest }
 }
 
-/** Formats a reply as `redis-cli` does. Returns undefined if the reply is incomplete. */
+/**
+ * Formats a reply as `redis-cli` does. Returns undefined if the first line of the reply, or of one of its array
+ * elements, is incomplete.
+ */
 export function formatReply(text: string, isInteractive: boolean): string | undefined {
   const read = (at: number, indent: string): { formatted: string; end: number } | undefined => {
     const line = text.indexOf('\r\n', at)

@@ -1,5 +1,6 @@
 // A stand-in for podinfo, a small web service that reports its pod's name and health. Examples of progressive delivery
-// and autoscaling use it. Only the endpoints in `supportedPaths` are implemented.
+// and autoscaling use podinfo. The stand-in implements the endpoints in `supportedPaths`, and treats `/api` like
+// `/echo`.
 
 import { fieldValues } from '../../../io/sockets/index.js'
 import { type Flow, sleep } from '../../../runtime/actor/index.js'

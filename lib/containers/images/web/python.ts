@@ -1,5 +1,5 @@
-// A stand-in for the Python image that supports `python -m http.server`, which many examples use. Any other program
-// fails with a hint about how to run custom code.
+// A stand-in for the Python image that supports `python -m http.server`, which many examples use. Any other Python
+// program fails with a hint about how to run custom code.
 
 import { formatTime } from '../../../kubernetes/object/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
@@ -35,7 +35,7 @@ function start(process: ProgramContext): ProgramHandlers {
   return {}
 }
 
-/** Serves files. The arguments are `[PORT] [--directory DIRECTORY] [--bind ADDRESS]`. */
+/** Serves files. The supported arguments are `[PORT] [--directory DIRECTORY]`, and `--bind` is ignored. */
 function serve(process: ProgramContext, args: readonly string[]): ProgramHandlers {
   const valueAfter = (...names: readonly string[]): string | undefined => args[args.findIndex(arg => names.includes(arg)) + 1]
   const hasDirectory = args.includes('-d') || args.includes('--directory')

@@ -1,4 +1,5 @@
-// Notices when a module uses sockets whose data Node moves in native code. Link faults cannot hold that data back, so they warn about it.
+// Reports when a module uses sockets whose data Node moves in native code. Link faults do not affect that data, so the
+// user gets a warning.
 
 import { syncBuiltinESMExports } from 'node:module'
 import type { ConnectionOptions } from 'node:tls'

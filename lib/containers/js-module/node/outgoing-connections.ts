@@ -15,7 +15,7 @@ interface ConnectOptions {
   readonly port?: number | string
   readonly localAddress?: string
   readonly lookup?: unknown
-  /** Set if the destination was already translated, as it is for connections that kabuki's own ports open. */
+  /** Set if the destination was already translated, as it is for connections that kabuki itself opens. */
   readonly located?: true
 }
 

@@ -60,7 +60,10 @@ export class KernelServices {
     if (this.#nodes.delete(node)) await this.#load()
   }
 
-  /** A connection can be translated only once, so a Service with an endpoint that listens elsewhere is left to the proxy. */
+  /**
+   * Records the listeners that are bound to a different address or port than requested. The kernel can translate a
+   * connection only once, so a Service with such an endpoint is left to the userspace proxy.
+   */
   setMoved(moved: readonly MovedListener[]): Promise<void> {
     this.#moved = new Set(moved.map(({ listener: { address, port } }) => `${address}:${port}`))
     for (const services of this.#nodes.values()) for (const service of services.values()) service.objects = undefined

@@ -1,4 +1,5 @@
-// Lists the open TCP connections of real pods, which are the other network namespaces in this process's user namespace.
+// Lists the established TCP connections of real pods. Every other network namespace in this process's user namespace is
+// assumed to belong to a pod.
 
 import { readdir, readFile, readlink } from 'node:fs/promises'
 import { endianness } from 'node:os'

@@ -1,8 +1,8 @@
 // Decides which endpoints and proxies a pull uses, and where a registry may redirect the client.
 //
-// A pod's author chooses the registry and may control it, even behind a NodePort on the host's loopback. A registry can
-// therefore never direct the client to plain HTTP, to an unverified certificate or to the host itself. Only the user's
-// configuration can allow those.
+// A pod's author chooses the registry and may control it, even behind a NodePort on the host's loopback. A registry
+// therefore cannot direct the client to another origin that uses plain HTTP, has an unverified certificate or names the
+// host itself. Only the user's configuration can allow those.
 
 import { ipScopeOf, isInRange, parseIp, parseIpRange } from '../../../runtime/std/index.js'
 

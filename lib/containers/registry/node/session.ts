@@ -162,7 +162,8 @@ export class RegistrySession {
       try {
         const response = await this.#sendFollowingRedirects(request, authorizations)
         requestedDelayMs = retryAfterMs(response)
-        // A failed HEAD need not be retried, because the GET that follows it returns the error details.
+        // A failed HEAD is retried only if the server sent Retry-After. Otherwise the caller falls back to GET, which
+        // returns the error details.
         const isLast = tries === triesMax || requestedDelayMs > retryAfterMsMax || (request.method === 'HEAD' && requestedDelayMs === 0)
         if (!retryableStatuses.includes(response.status) || isLast) return response
         response.discard()
@@ -193,7 +194,10 @@ export class RegistrySession {
   }
 }
 
-/** A redirect may also change the repository's name. Empty if the URL is not one of a registry's API. */
+/**
+ * Returns the token scope for the repository in a URL, which a redirect may have changed. Returns '' if the URL is not
+ * that of a manifest or blob.
+ */
 function scopeOf({ pathname }: URL): string {
   const name = /^\/v2\/(.+)\/(?:manifests|blobs)\/[^/]+$/.exec(pathname)?.[1]
   return name === undefined ? '' : `repository:${name}:pull`

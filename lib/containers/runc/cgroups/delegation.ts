@@ -1,6 +1,6 @@
 // Obtains a cgroup under which the cluster may create others (https://systemd.io/CGROUP_DELEGATION).
 //
-// It never writes above this process's cgroup, and moves only this process and its descendants.
+// It never writes above the cgroup in which this process started, and moves only this process and its descendants.
 
 import { type ExecFileException, execFile } from 'node:child_process'
 import * as fs from 'node:fs'

@@ -77,7 +77,10 @@ export class NodeCgroups {
   }
 }
 
-/** A cgroup can be removed once its processes have died. */
+/**
+ * Returns a shell script that removes these cgroups and their children. It retries, because a cgroup can be removed
+ * only once its processes have exited.
+ */
 function removalScript(directories: readonly string[]): string {
   const quotedPaths = directories.map(directory => `'${directory.replaceAll("'", "'\\''")}'`).join(' ')
   return `tries=0

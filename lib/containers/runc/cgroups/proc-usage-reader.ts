@@ -1,4 +1,4 @@
-// Reads process information from /proc (proc(5)). This is used to measure containers that have no cgroup.
+// Reads process information from /proc (proc(5)). Its main use is to measure and freeze containers when cgroups cannot do so.
 
 import * as fs from 'node:fs'
 import { parseCounter } from './limits.js'

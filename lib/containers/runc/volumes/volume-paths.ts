@@ -67,8 +67,8 @@ export function makeMountPoint(volumeRoot: string, at: string, isDirectory: bool
 }
 
 /**
- * Returns null if the path is not a regular file or is larger than `bytesMax`. Data that a container appends during the
- * read is ignored.
+ * Returns null if the path is not a regular file or is larger than `bytesMax`, and rejects if the path does not exist.
+ * Data that a container appends during the read is ignored.
  */
 export async function readRegularFile(volumeRoot: string, at: string, bytesMax: number): Promise<Uint8Array | null> {
   const { handle } = requireResolved(resolveBeneath(volumeRoot, at, { isRoot: true }))

@@ -1,15 +1,18 @@
 // The shell's side of an exec or attach session. It forwards the client's input to a process, and the process's output
 // to the client.
 //
-// The client is another port, possibly on another thread. Output that is written while a chunk is in flight is sent
-// with the next chunk.
+// Another I/O port actor, possibly on another thread, holds the client's connection. Output that is written while a
+// chunk is in flight is sent with the next chunk.
 
 import type { SessionInput } from '../../../io/http/index.js'
 import type { ShellSessionRequest as SessionRequest } from '../index.js'
 import { PipeInput, type ShellInput } from './client-stdin.js'
 import { ShellTerminal } from './terminal/terminal.js'
 
-/** Sends a request to the client's port. Rejects if that port cannot be reached. */
+/**
+ * Sends a request to the actor that holds the client's connection. `hear` reads input, and `say` writes output. Rejects
+ * if that actor cannot be reached.
+ */
 export type AskClient = (type: 'hear' | 'say', body: object) => Promise<unknown>
 
 type StreamName = 'stdout' | 'stderr'

@@ -1,5 +1,5 @@
-// Sends requests from a shell run to the actor that owns the port. They resolve DNS names, and list or signal processes
-// outside the run.
+// Sends requests from a shell run to the actor that owns the shell port. The requests resolve DNS names, and list or
+// signal processes outside the run.
 
 import type { DnsQuestion, DnsResponse } from '../../../io/dns/index.js'
 import type { ContainerNeighbour } from '../index.js'

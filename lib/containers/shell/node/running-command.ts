@@ -124,7 +124,10 @@ export class ShellCommand {
     return isOnce
   }
 
-  /** Delivers Ctrl-C to the newest interactive shell and its descendants. Background jobs ignore it. */
+  /**
+   * Delivers Ctrl-C to the newest interactive shell, or else to the command's first process, and to its descendants.
+   * Background jobs ignore the signal.
+   */
   #interrupt(): void {
     const { table, session } = this.#process
     const leader = session.interactiveShells.findLast(shell => shell.exitCode === undefined) ?? this.#process

@@ -9,7 +9,11 @@ import type { ActorStoryEvent, StoryEvent } from './notable-changes.js'
 import { type ElapsedTime, elapsedSince, type Sentence, SentenceCollector } from './sentence-merging.js'
 import { WorkloadNarrator } from './workload-sentences.js'
 
-const immediateEffectUs = 50_000 // Events within this time after an action are its direct effects, and get no sentence of their own.
+/**
+ * Events that are at most this far apart count as related. An actor failure this soon after an action on that actor
+ * gets no sentence of its own.
+ */
+const immediateEffectUs = 50_000
 const mergeWindowUs = 2_000_000
 const cutOff = 'was cut off'
 const settleUs = 1_000_000 // An incident is over once no new problem has appeared for this long.
@@ -36,13 +40,13 @@ export class Narrator {
   readonly #sentences = new SentenceCollector()
   readonly #workloads = new WorkloadNarrator(this.#sentences, address => this.#outageOf(address))
   readonly #outages = new Map<string, Outage>() // The key is an actor's address, or the name of a machine that is cut off.
-  readonly #lastFailureUs = new Map<string, number>() // The time of the latest failure on each machine.
+  readonly #lastFailureUs = new Map<string, number>() // For each machine, the time at which its latest group of actor failures started.
   readonly #leaders = new Map<string, string>() // The address of each component's leader.
   readonly #leaderOutages = new Map<string, Outage>() // The failure of the old leader, for each component that has no new leader yet.
   readonly #openProblems = new Set<string>()
   /** The time at which a store member first lost contact with a leader that has no known failure. */
   #leaderSilentUs = Number.NEGATIVE_INFINITY
-  #actions: ActionRecord[] = [] // The actions within the last `immediateEffectUs`.
+  #actions: ActionRecord[] = [] // The latest actions, which all happened within `immediateEffectUs` of each other.
   #cuts: readonly string[] = []
   #incidentStartUs = 0
   #consequences = 0

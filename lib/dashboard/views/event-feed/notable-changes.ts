@@ -167,7 +167,7 @@ const isOwned = (object: TracedObject | undefined): boolean => ownersOf(object).
 const replicasOf = ({ kind, spec, status }: TracedObject): number =>
   kind === 'Pod' ? 1 : kind === 'DaemonSet' ? Number(status?.desiredNumberScheduled ?? 0) : Number(spec?.replicas ?? spec?.completions ?? 1)
 
-/** Returns whether the workload runs exactly the desired number of replicas, all at the desired version. */
+/** Returns whether the workload is healthy or has finished, and has no more replicas than desired. */
 const isAtDesiredState = (object: TracedObject): boolean => {
   const { level } = healthOf(object)
   return (level === 'good' || level === 'over') && Number(object.status?.replicas ?? 0) <= replicasOf(object)

@@ -24,7 +24,7 @@ export interface FaultImpact {
   readonly fromUs: number
   /** False if the action healed a fault. */
   readonly isHarm: boolean
-  /** Whether the fault affects a leader or a majority of the store. */
+  /** Whether the fault affects a leader or at least half of the store members. */
   readonly mayElect: boolean
   /** Whether the fault affects something that the cluster monitors: a leader, a node or a pod. */
   readonly mayBeNoticed: boolean

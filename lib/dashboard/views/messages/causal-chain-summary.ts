@@ -1,4 +1,5 @@
-// Turns a causal chain into a list of steps. A long chain shows only its API writes, and merges similar writes into one step.
+// Turns a causal chain into a list of steps to display. A long chain that contains API writes is reduced to those
+// writes, the actor starts and the selected message. Similar writes are merged into one step.
 
 import { addToMultimap } from '../../../runtime/std/index.js'
 import type { MessageRecord } from '../../../runtime/trace/index.js'
@@ -89,7 +90,10 @@ interface Write {
   readonly effect: RequestEffect | undefined
 }
 
-/** Returns all messages in the chain's time range, including responses and watch events that are not part of the chain. */
+/**
+ * Returns the messages in the chain's time range and shortly after it, up to `surroundingMessagesMax`. They include
+ * responses and watch events that are not part of the chain.
+ */
 function surroundingMessages(history: ClusterHistory, messages: readonly MessageRecord[]): MessageRecord[] {
   const first = history.messageCountAt((messages[0] as MessageRecord).atUs - 1)
   const last = history.messageCountAt((messages.at(-1) as MessageRecord).atUs + responseDelayUsMax)

@@ -11,7 +11,7 @@ export interface CausalChain {
   /** The messages in the order in which they were handled, including the selected one. */
   readonly messages: readonly MessageRecord[]
   readonly ids: ReadonlySet<number>
-  /** False if the chain was truncated because it is too long. */
+  /** False if the list of consequences was cut off at `consequencesMax`. */
   readonly isComplete: boolean
 }
 

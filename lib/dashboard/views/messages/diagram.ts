@@ -14,7 +14,10 @@ export interface TimeSpan {
   readonly toUs: number
 }
 
-/** Returns the diagram participant for an address. A port counts as part of its actor, unless it represents external clients. */
+/**
+ * Returns the diagram participant for an address. An actor's I/O port, such as `store:disk`, counts as part of the
+ * actor, unless it represents external clients.
+ */
 export const participantOf = (address: string): string => {
   const colon = address.indexOf(':')
   return colon < 0 || isClientPort(address) ? address : address.slice(0, colon)
@@ -30,7 +33,10 @@ export interface MessageFilter {
   readonly party?: string | undefined
 }
 
-/** Returns a predicate for the filter. It always excludes messages between an actor and itself or its ports. */
+/**
+ * Returns a predicate for the filter. It always excludes the dashboard's own messages, and messages within one
+ * participant (see `participantOf`).
+ */
 export function compileMessageFilter({ topics, text, party }: MessageFilter): (message: MessageRecord) => boolean {
   const words = parseSearchTerms(text)
   const isParty = (address: string): boolean => address === party || participantOf(address) === party || address.startsWith(`${party}/`)

@@ -1,7 +1,9 @@
-// Decides which actors get a lane in the diagram. The order of lanes depends only on their names, so it is stable over time.
+// Decides which actors get a lane in the diagram. The order of lanes depends only on their names, so it is stable over
+// time.
 //
-// If space is short, the quietest actors of each machine share a lane, and then the quietest lanes are merged. Actors of a kind that
-// outnumbers the lanes, such as a thousand kubelets, always share one lane, except for any that are much busier than the rest.
+// If space is short, the quietest actors of each machine share a lane, and then the quietest lanes are merged. Actors
+// of a kind that outnumbers the lanes, such as a thousand kubelets, share one lane, except for pinned actors and a few
+// that are much busier than the rest.
 
 import { addToMultimap } from '../../../runtime/std/index.js'
 import { actorNameOf, compareNatural, isOutsideCluster, machineOf } from '../formatting.js'
@@ -55,7 +57,7 @@ const existingLaneWeight = 4 // An existing lane is replaced only by an actor wi
 
 const busyFactorMin = 8 // An actor counts as busy if it has this many times the average traffic of its kind.
 
-/** Returns the actors whose kind outnumbers the lanes, except for a few that are much busier than the rest. */
+/** Returns the actors whose kind outnumbers the lanes, except for pinned actors and a few that are much busier than the rest. */
 function findNumerousActors(traffic: MessageCounts, pinned: ReadonlySet<string>, lanesMax: number): Set<string> {
   const kinds = new Map<string, string[]>()
   for (const actor of traffic.keys()) addToMultimap(kinds, actorNameOf(actor), actor)

@@ -1,10 +1,11 @@
-// Classifies a message by topic and describes it in a few words. If its content was not recorded, the description uses only its kind.
+// Classifies a message by topic and describes it in a few words. If its content was not recorded, the description uses
+// only its kind and type.
 
 import { type MessageRecord, parseRaftSummary, type RaftMessageSummary } from '../../../runtime/trace/index.js'
 import { isClientPort } from '../short-names.js'
 import { apiCallOf, keyOfCall } from './parse-api-request.js'
 
-/** Each topic has the same colour in all views. 'loss' covers notifications that an actor is gone. */
+/** Each topic has the same colour in all views. 'loss' covers stop requests, monitoring, and notifications that an actor is gone. */
 export type MessageTopic = 'vote' | 'log' | 'request' | 'watch' | 'loss'
 
 export const topics: readonly MessageTopic[] = ['vote', 'log', 'request', 'watch', 'loss']

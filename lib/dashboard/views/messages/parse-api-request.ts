@@ -8,7 +8,7 @@ export interface ApiCall {
   /** The resource, such as "pods", or the path of a non-resource request. */
   readonly resource: string
   readonly namespace: string
-  /** Empty for requests to a collection, including creates. */
+  /** The object's name. It is empty for requests to a collection, including creates. */
   readonly name: string
   /** The subresource, such as "status" or "scale". It is empty for the object itself. */
   readonly subresource: string

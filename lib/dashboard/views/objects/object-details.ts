@@ -192,7 +192,10 @@ const base64 = /^[A-Za-z0-9+/]*={0,2}$/
 export const isUnredacted = ({ kind, data }: TracedObject): boolean =>
   kind !== 'Secret' || Object.values(data ?? {}).every(value => typeof value === 'string' && base64.test(value))
 
-/** Returns the manifest that a user would write, without the status and metadata that the apiserver and controllers add. */
+/**
+ * Returns the object as a manifest that a user could apply. The status is dropped, and the metadata is reduced to the
+ * name, namespace, labels and annotations.
+ */
 export function toManifest({ status: _status, metadata, apiVersion, kind, ...rest }: TracedObject): Record<string, unknown> {
   const { name, namespace, labels, annotations } = metadata
   return { apiVersion, kind, metadata: { name, namespace, labels, annotations }, ...rest }

@@ -1,4 +1,4 @@
-// Turns objects into the rows of a tree, with unhealthy objects first. Only expanded rows are computed.
+// Turns objects into the rows of a tree, with unhealthy objects first. The children of a row are computed only if it is expanded.
 
 import { containerHealth, type Health, type HealthLevel, type OwnershipNode, worstHealthOf } from '../../../kubernetes/health/index.js'
 import { formatCount } from '../../../runtime/std/index.js'
@@ -10,7 +10,7 @@ export interface ObjectRow {
   /** The row's path in the tree. One object can appear in several rows. */
   readonly id: string
   readonly depth: number
-  /** The object's store key. It is empty for rows that are not objects, such as kind headings. */
+  /** The object's store key. A container's row has the key of its pod, and a kind heading has an empty key. */
   readonly key: string
   readonly kind: string
   readonly name: string
@@ -29,7 +29,7 @@ export interface ObjectRowOptions {
   readonly grouping: Grouping
   /** The rows that the user expanded (true) or collapsed (false), by id. */
   readonly folds: ReadonlyMap<string, boolean>
-  /** Search terms that must all occur in an object's kind, name, labels or status. */
+  /** Search terms that must all occur in an object's kind, namespace, name, labels or status. */
   readonly search: string
   /** The name of a namespace, or one of `namespaceScopes`. The default is all namespaces. */
   readonly namespace?: string

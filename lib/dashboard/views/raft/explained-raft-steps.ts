@@ -43,7 +43,8 @@ export type StepGranularity = 'message' | 'election'
 type PotentialStep = Omit<RaftStep, 'text'> & { readonly text: () => string }
 
 const firstSpanUs = 20_000
-const flightFraction = 0.4 // A message's step is this far into its flight. The last part may be a wait in the mailbox.
+/** The fraction of a message's flight time at which its step is placed. The end of the flight may be a wait in the mailbox. */
+const flightFraction = 0.4
 const flightOffsetUsMax = 2_000
 const spreadUs = 8 // Messages that are sent together are spread over this many microseconds, so that each one gets its own step.
 const saveUsMax = 20_000 // The longest delay before a member publishes that it is the leader, or responds to a vote request.

@@ -106,7 +106,10 @@ export const supportersOf = (votes: readonly VoteMessage[], { type, term, messag
     .filter(({ message: { to, sentUs, atUs, isLost } }) => to === message.from && sentUs >= message.sentUs && atUs <= us && isLost !== true)
     .map(response => response.message.from)
 
-/** Returns whether all running voters are candidates in the same term. Each has then voted for itself, so none can win. */
+/**
+ * Returns whether there are at least two running voters, and all are candidates in the same term. Each has then voted
+ * for itself, so none can win.
+ */
 export function isSplitVote(members: readonly RaftMember[]): boolean {
   const voters = members.filter(({ state, role }) => state === 'running' && role !== 'learner')
   return voters.length > 1 && voters.every(({ role, term }) => role === 'candidate' && term === voters[0]?.term)

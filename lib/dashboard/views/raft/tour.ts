@@ -37,7 +37,7 @@ export interface TourProgress {
   readonly part?: 'silence' | 'again' | 'split' | 'chance' | 'return'
   /** The leader whose power was cut. */
   readonly oldLeader?: string
-  /** The time at which the user started the current chapter. */
+  /** The trace time at which the current chapter started. */
   readonly sinceUs?: number
 }
 

@@ -72,7 +72,7 @@ const pluginDescriptions: Readonly<Record<string, string>> = {
   ImageLocality: 'Does the node already have the image?'
 }
 
-/** Returns undefined if the pod does not exist at the given time. */
+/** Returns undefined if no pod with this key was recorded up to the given time. A deleted pod is still explained. */
 export function explainScheduling(history: ClusterHistory, key: string, us: number): SchedulingReport | undefined {
   const versions = history.objectVersions(key).filter(({ atUs }) => atUs <= us)
   const latest = versions.findLast(({ object }) => object !== null)

@@ -43,7 +43,10 @@ export function foldRepeats(rows: readonly SequenceRow[]): SequenceRow[] {
   return result
 }
 
-/** The request of a visible response stays visible too. A request that fails with a repeated error is folded, whatever its content. */
+/**
+ * Returns the message rows that may be folded. The request of a visible response stays visible too. A request to a
+ * single actor that fails with a repeated error counts as a repeat, whatever its content.
+ */
 function findFoldableRows(rows: readonly SequenceRow[]): Set<MessageRow> {
   const repeats = findRepeats(rows.slice(0, -unfoldedTailRows))
   const responses = new Map<string, MessageRow>()

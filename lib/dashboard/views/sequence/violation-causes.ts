@@ -16,7 +16,8 @@ function startingPoints(history: ClusterHistory, { atUs, guarantee, excerpt }: V
   const tokens = new Set(excerpt.split(/[\s,]+/))
   const all = history.actorsAt(atUs)
   const named = all.filter(({ address }) => tokens.has(address))
-  // A change of state violates `always`. Other checks can also fail because of a response, or because nothing happened.
+  // An `always` rule can only be violated by a change of state. Other checks can also fail because of a response, or
+  // because nothing happened.
   const lastUs = (state: ActorRecord): number => (guarantee.startsWith('always: ') ? state.atUs : atUs) + batchUsMax
   const isAboutAll = named.length === 0 || guarantee.startsWith('eventually: ')
   return new Map((isAboutAll ? all : named).map(state => [state.address, lastUs(state)]))

@@ -1,7 +1,8 @@
 // Reconstructs from messages who watches what, and how far behind each watcher is.
 //
-// A watcher is up to date if nothing that it watches has changed since the last revision it received. A watch is open until either end
-// closes it or goes down. The closing message may be missing from the recording, so a watch that gets no bookmarks counts as closed.
+// A watcher is up to date if nothing that it watches has changed since the last revision it received. A watch is open
+// until either end closes it or goes down. The closing message may be missing from the recording, so an actor's watch
+// that gets no bookmarks counts as closed.
 
 import { emptyFieldSelector, exactField, parseFieldSelector, parseLabelSelector } from '../../../kubernetes/object/index.js'
 import { percentDecode } from '../../../runtime/std/index.js'
@@ -57,7 +58,8 @@ export interface WatchOverview {
 }
 
 const httpTypes = new Set(['httpRequest', 'httpClosed', 'write', 'end', 'abort'])
-const silentUsMax = 150_000_000 // A watch that is silent for this long counts as closed, because bookmarks are sent every minute.
+/** An actor's watch that is silent for this long counts as closed, because bookmarks are sent every minute. */
+const silentUsMax = 150_000_000
 const stuckUs = 1_000_000
 
 /** Returns whether the watcher has been behind for too long. A brief lag is normal while a change is being delivered. */
@@ -99,7 +101,10 @@ export function watchesAt(history: ClusterHistory, us: number): WatchOverview {
   return { revision: changes.revision, servers, watched: groupByResource(watchers, changes, us) }
 }
 
-/** Keeps only the last batch of each stream, which shows how far the watcher has got. */
+/**
+ * Drops all but the last batch of items of each stream, because that batch shows how far the watcher has got. Other
+ * messages are kept.
+ */
 function keepLastBatches(messages: readonly MessageRecord[]): MessageRecord[] {
   const last = new Map<string, Map<number, MessageRecord>>() // The keys are the watcher's address and then the stream number.
   for (const message of messages) {

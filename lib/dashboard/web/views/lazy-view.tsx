@@ -1,4 +1,5 @@
-// Loads a view's code when the user opens it, or soon after the first render, because the server may be gone later.
+// Loads a view's code when the user opens it. Most views are also preloaded soon after the first render, because the
+// server may be gone later.
 
 import { type Signal, signal } from '@preact/signals'
 import type { DashboardState } from '../dashboard-state.js'

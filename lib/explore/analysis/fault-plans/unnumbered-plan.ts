@@ -1,4 +1,4 @@
-// A draft is a plan that has no id or position yet. Each kind of plan is a function that returns drafts.
+// A draft is a plan that has no id or position yet. Each kind of plan has a planner, which is a function that returns drafts.
 
 import type { Plan, RequestSelector } from '../fault-plan.js'
 import { type RunOutline, requestKey, type StepOutline } from '../reference-run-outline.js'
@@ -74,9 +74,9 @@ const separateWatchesMax = 3
 export const appliedSteps = ({ steps }: RunOutline): StepOutline[] => steps.filter(({ role }) => role !== 'start')
 
 /**
- * Returns the steps that an operator can miss entirely, each paired with the next step. The first step is excluded,
- * because missing it would be a different workload. A deletion with a finalizer is excluded, because it waits until the
- * operator has seen it.
+ * Returns the steps that an operator can miss entirely, each paired with the next step. The user's steps are excluded
+ * up to and including the first one in which the operator writes, because missing those would be a different workload.
+ * A deletion with a finalizer is excluded, because it waits until the operator has seen it.
  */
 export function missableSteps({ steps }: RunOutline): (readonly [StepOutline, StepOutline])[] {
   const first = steps.findIndex(({ writes, role }) => role === 'user' && writes.length > 0)

@@ -5,7 +5,10 @@
 import { bumpLastNumber, isContainerSchema } from './known-values.js'
 import { childSchemaOf, type FieldSchema } from './schema.js'
 
-/** The largest number that is proposed for a field that may count something, unless the sample has a larger one. */
+/**
+ * The largest number that is proposed for a field that may count something. The limit is the sample's value plus 2 if
+ * that is larger.
+ */
 const countMax = 5
 const enumValuesMax = 6
 const depthMax = 8

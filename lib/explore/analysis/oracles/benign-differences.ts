@@ -62,7 +62,7 @@ function isExplainedByUnseenStep(context: StepContext, { key, path, actual }: St
       : controlGroup === undefined || actual !== controlGroup.fields.get(path)
   )
     return false
-  // If the unseen step only created objects, the operator cannot tell that they were not created by the next step.
+  // If the unseen step only created objects, the operator cannot distinguish this run from one in which the next step created them.
   if (
     !unseenStep.changes.some(
       ({ object }) => normalized.lifetimeOf(object) !== undefined && normalized.lifetimeOf(object)?.born?.phase !== unseenStep

@@ -1,5 +1,5 @@
-// Detects a deleted or edited child that is not restored. Many operators never intend to restore children, so this is a finding only if the
-// operator watches them and a restart restores this one.
+// Detects a deleted or edited child that is not restored. Many operators never intend to restore children. So this is a
+// finding only if the operator watches at least one kind that it creates, and a restart restores this child.
 
 import { isMissing } from '../differences-from-reference.js'
 import type { Oracle } from '../oracle.js'

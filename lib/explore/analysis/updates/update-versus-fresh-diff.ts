@@ -91,7 +91,10 @@ function isUpdateArtifact(comparison: UpdateComparison, difference: StateDiffere
   return inMetadata.test(path) && (!isStale || (inAnnotations.test(path) && values.every(value => /^\d+$/.test(value))))
 }
 
-/** Returns 0 for the user's own spec, 1 for what the operator writes, 2 for what Kubernetes derives from that, and 3 for a status. */
+/**
+ * Returns 0 for the user's own spec, 1 for what the operator writes, 2 for what Kubernetes derives from that (including
+ * the statuses of children), and 3 for the status of the user's object.
+ */
 function levelOf(comparison: UpdateComparison, difference: StateDifference): number {
   const { key, path } = difference
   const { normalized } = comparison.updated.state.has(key) ? comparison.updated : comparison.fresh[0]

@@ -1,6 +1,7 @@
 // Builds the plans of `--fields` from the schemas of the user's custom objects.
 //
-// Each value is first sent as a dry run, while the operator is running. So the schema, its rules and the webhooks all accept it.
+// Each value is first sent as a dry run, while the operator is running. It gets a plan only if the schema, its rules
+// and the webhooks accept it, or if it causes a server error, as a crashing webhook does.
 
 import { type ApiObject, deepEqual } from '../../../kubernetes/object/index.js'
 import { matchesGlob, truncateToWidth } from '../../../runtime/std/index.js'

@@ -84,7 +84,7 @@ export class UpdateTrials {
     return attempt
   }
 
-  /** Resolves to whether the attempt had any symptom. */
+  /** Confirms the attempt's symptoms. Resolves to whether the attempt showed a suspected bug or a new note. */
   async confirmAnomalies(plan: UpdatePlan, first: UpdateAttempt): Promise<boolean> {
     const [mainSymptom] = first.verdict.symptoms
     if (mainSymptom === undefined) return false
@@ -115,7 +115,10 @@ export class UpdateTrials {
     return this.#causes.get(id) as string
   }
 
-  /** Returns the case if it is new. */
+  /**
+   * Records the verdict as a case and returns it. Returns undefined if the verdict has no symptoms, or if its cause
+   * already has a finding or a note.
+   */
   #recordCase({ id, text }: UpdatePlan, verdict: UpdateVerdict, status: OpenCase['status'], times: number): OpenCase | undefined {
     const [mainSymptom] = verdict.symptoms
     if (mainSymptom === undefined) return undefined

@@ -18,7 +18,7 @@ export interface CallEvents {
 
 const responseHeaders = { ':status': 200, 'content-type': 'application/grpc' }
 const okTrailers = { 'grpc-status': '0' }
-const timeoutMsMax = 2 ** 31 - 1 // The limit of setTimeout. Longer timeouts never fire.
+const timeoutMsMax = 2 ** 31 - 1 // The longest delay that `setTimeout` supports. A call with a longer timeout gets no timer.
 
 export class ServerCall {
   readonly id: number

@@ -42,7 +42,8 @@ export class GrpcListener {
   readonly #events: GrpcListenerEvents
   readonly #sockets: ReadonlySet<Socket>
   readonly #clients = new WeakMap<object, string | null>()
-  readonly #awaitingMessage = new Map<ServerCall, IncomingHttpHeaders>() // Unary calls whose request message has not arrived yet.
+  /** Unary and server-streaming calls whose request message has not arrived yet. */
+  readonly #awaitingMessage = new Map<ServerCall, IncomingHttpHeaders>()
   #calls = 0
 
   constructor(options: GrpcListenOptions, events: GrpcListenerEvents) {

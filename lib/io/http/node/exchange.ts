@@ -49,7 +49,7 @@ export abstract class Exchange implements QueuedBody {
   startedMs: number
   /** True while the body waits in the queue for large bodies. */
   isBodyPaused = false
-  /** True once the whole request has been delivered. */
+  /** True once the request has been delivered, either with its whole body or as too large. */
   complete = false
   responded = false
   closed = false
@@ -208,7 +208,7 @@ export class Http1Exchange extends Exchange {
   }
 
   respond(status: number, headers: Head, body: BodyBytes): void {
-    // In a response that cannot have a body, Content-Length would describe a different response.
+    // Omit Content-Length from a response that cannot have a body. There it would be read as the size of the resource.
     const isBodiless = status === 204 || status === 304 || (this.metadata.method === 'HEAD' && body.length === 0)
     if (!this.#writeHead(status, headers, isBodiless ? undefined : body.length)) return
     if (body instanceof ChunkedBytes) this.#sendFrom(body, 0)

@@ -296,7 +296,7 @@ function identifyPeer(
   return { client: isIssuedBy(certificate, clientCaPem) ? client : null, proxy }
 }
 
-/** Returns the subject of the client certificate, if a trusted CA signed it. */
+/** Returns the subject of the client certificate, if a trusted CA signed it and it has a common name. */
 function clientOf(socket: TLSSocket): Client {
   if (!socket.authorized) return null
   const certificate = socket.getPeerCertificate()

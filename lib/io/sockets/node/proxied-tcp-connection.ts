@@ -50,7 +50,7 @@ export class Pipe {
     })
   }
 
-  /** Resets both sides. This is used when a link is cut or the endpoints refuse the connection. */
+  /** Resets both sides, for example when one side fails, a link is cut, or all endpoints refuse the connection. */
   break(): void {
     if (this.#hasEnded) return
     this.#hasEnded = true

@@ -48,7 +48,10 @@ export class BackendWatch {
   }
 }
 
-/** A half-open scan: the kernel drops the last packet of this address's handshakes, so the server never accepts them. */
+/**
+ * Checks a backend with a half-open scan. The kernel drops the last packet of every handshake from the scan address, so
+ * the server never accepts the connection.
+ */
 const scan = ({ address, port }: SocketAddress): Promise<boolean> =>
   new Promise(resolve => {
     const socket = net.connect({

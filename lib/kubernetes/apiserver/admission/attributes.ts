@@ -22,7 +22,7 @@ export interface GroupVersionKind {
 export interface ResourceIdentity {
   readonly resource: GroupVersionResource
   readonly kind: GroupVersionKind
-  /** The resource that the request's objects must be converted to for this version. */
+  /** The served resource for this group and version. The request's objects must be converted to it. */
   readonly view: Resource
 }
 

@@ -104,7 +104,7 @@ export class AdmissionChain {
       }
       isComplete = true
     } finally {
-      // Release the parts, because other requests may be queued behind them.
+      // Settle the transaction parts that were already collected, because other requests may be waiting for the locks that they hold.
       if (!isComplete) for (const part of txnParts) part.onSettled?.(undefined)
     }
     return { object, txnParts }

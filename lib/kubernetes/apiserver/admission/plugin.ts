@@ -40,7 +40,7 @@ export interface PluginContext extends Scheme {
   readonly keyedQueue: KeyedQueue
   readonly joins: ParallelFlows
   readonly ranges: ServiceRanges
-  /** The limit for the whole cluster. */
+  /** The maximum number of pods in the whole cluster. */
   readonly podsMax: number
   /** The server has a key to sign the tokens of service accounts with. */
   readonly mountsTokens: boolean

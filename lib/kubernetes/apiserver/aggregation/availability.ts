@@ -125,7 +125,7 @@ export class AvailabilityController {
     })
   }
 
-  /** Returns false if the write conflicts with another, or if the store does not respond. */
+  /** Returns false if the write fails, for example because of a conflict or because the store does not respond. */
   *#writeCondition({ name }: Pick<RemoteApiService, 'name'>, condition: Condition): Flow<boolean> {
     const { cache, ctx } = this.#aggregation
     const cacher = cache.cacherOf(apiServiceKind)

@@ -55,7 +55,10 @@ export function priorityOf(group: string, version: string, isCustom: boolean): D
   return { group: getOwn(priorities, group) ?? customPriority, version: getOwn(versionPriorities, name) ?? versionPriority }
 }
 
-/** Other groups, such as metrics.k8s.io, have their own server, and their APIService is installed with it. */
+/**
+ * Whether the group is one of the built-in groups in `priorities`. A group such as metrics.k8s.io has its own server,
+ * and its APIService is installed with that server.
+ */
 export const hasLocalService = (group: string): boolean => getOwn(priorities, group) !== undefined
 
 export function localService(group: string, version: string, isCustom: boolean, now: string): ApiService {

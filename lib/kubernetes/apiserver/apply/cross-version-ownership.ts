@@ -2,7 +2,7 @@
 // fields of its own version, so the object is converted to that version to find out how a write affects them
 // (merge/update.go of sigs.k8s.io/structured-merge-diff).
 //
-// This code does not run for objects whose entries all have the same version, which is nearly all of them.
+// This code does not run if all entries have the request's version, which is true for nearly all writes.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import {

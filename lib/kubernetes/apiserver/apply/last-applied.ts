@@ -49,7 +49,10 @@ function parseAnnotation(text: string | undefined): ApplyConfiguration | undefin
   }
 }
 
-/** Updates the annotation to the applied configuration, if the object has the annotation. */
+/**
+ * Updates the annotation to the applied configuration, if the object has the annotation. It is removed instead if the
+ * annotations would exceed their size limit.
+ */
 export function updateLastApplied(object: ApiObject, configuration: ApplyConfiguration): void {
   const { annotations } = object.metadata
   if (annotations === undefined || !annotations[annotation]) return

@@ -10,7 +10,10 @@ import { parseYaml } from '../request/yaml.js'
 
 export type ApplyConfiguration = Record<string, unknown> & { metadata?: Record<string, unknown> }
 
-/** Throws if the body is malformed or has the wrong kind. Duplicate keys are reported in `warnings`. */
+/**
+ * Throws if the body is malformed, has the wrong kind, or sets managedFields. Depending on `validation`, duplicate keys
+ * are ignored, added to `warnings`, or rejected.
+ */
 export function readConfiguration(
   body: Uint8Array,
   expected: ExpectedType,

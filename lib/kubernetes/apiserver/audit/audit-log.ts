@@ -39,7 +39,10 @@ export class AuditLog implements AuditSink {
     return this.#ctx.clusterMs
   }
 
-  /** Starts auditing a request, or returns undefined if its audit level is None. `request` is only set for HTTP requests. */
+  /**
+   * Starts auditing a request, or returns undefined if its path is invalid or its audit level is None. `request` is
+   * only set for HTTP requests.
+   */
   receive({ method, url, user, headers, agent: component }: IncomingRequest, request: HttpRequest | undefined): AuditedRequest | undefined {
     let target: ReturnType<typeof parseTarget>
     try {

@@ -1,4 +1,5 @@
-// Lists all token authenticators in upstream's order. Each is only active if the settings enable it.
+// Lists all token authenticators in upstream's order. Those for bootstrap tokens, OpenID Connect and the webhook are
+// only active if the settings enable them.
 
 import type { ServerContext } from '../context/actor-protocol.js'
 import { bootstrapTokens } from './bootstrap-tokens.js'

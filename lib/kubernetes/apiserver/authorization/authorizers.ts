@@ -14,7 +14,7 @@ const masters: Authorizer = {
   decide: ({ groups }) => (groups.includes(mastersGroup) ? allowed : noOpinion)
 }
 
-/** This runs last, and allows every request that no other authorizer denied. */
+/** Allows every request that no earlier authorizer denied. */
 const alwaysAllow: Authorizer = {
   name: 'AlwaysAllow',
   decide: () => allowed,

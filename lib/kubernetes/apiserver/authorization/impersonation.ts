@@ -156,7 +156,10 @@ function validateExtra({ extra = {} }: User): string | undefined {
   return undefined
 }
 
-/** Builds the impersonated user, and adds system:authenticated or system:unauthenticated unless the groups already include it. */
+/**
+ * Builds the impersonated user. It adds the group system:authenticated, or system:unauthenticated for the anonymous
+ * user. It adds nothing if the groups already include system:unauthenticated.
+ */
 function userOf(target: User, mode: Mode): User {
   const [, namespace = '', account] = accountOf(target, mode)
   const baseGroups = target.groups.length > 0 || account === undefined ? target.groups : serviceAccount(namespace, account).groups

@@ -22,7 +22,7 @@ export function defaultsOf({ catalogue }: Storage, kind: Kind, objects: readonly
   return resource === undefined ? [] : objects.map(object => ({ resource, object }))
 }
 
-/** Returns false if any of the objects already exists, or if the outcome is unknown. */
+/** Returns false if any of the objects already exists, or if the transaction fails or its outcome is unknown. */
 export function* createAll({ ctx, cache, store }: Storage, all: readonly DefaultObject[]): Flow<boolean> {
   const compares: StoreCompare[] = []
   const success: StoreOp[] = []

@@ -1,4 +1,4 @@
-// Records the server's Kubernetes version in the store before any other write, unless it is the default version.
+// Records the server's Kubernetes version in the store before any other write. The default version is not recorded.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { defaultVersion, versionKey, versionOf } from '../../feature-gates/index.js'

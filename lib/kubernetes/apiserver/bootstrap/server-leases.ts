@@ -68,7 +68,7 @@ export class ServerLeases {
     return this.#updateAndReconcile({ type: 'delete', key: this.#key })
   }
 
-  /** Writes this server's lease, reads all leases, and updates the Endpoints to match. */
+  /** Writes or deletes this server's lease, reads all leases, and updates the Endpoints and the DNS servers' readiness to match. */
   *#updateAndReconcile(change: StoreOp): Flow<boolean> {
     const { ctx, store, ages } = this.#storage
     const success: StoreOp[] = [change, { type: 'range', key: prefix, end: prefixEnd(prefix) }]

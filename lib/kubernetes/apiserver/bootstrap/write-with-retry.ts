@@ -1,4 +1,4 @@
-// Retries one of the server's own writes until the store responds.
+// Sends one of the server's own writes, and retries it after a 5xx or 404 response, for at most `triesMax` attempts.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { LoopbackClient } from '../context/loopback.js'

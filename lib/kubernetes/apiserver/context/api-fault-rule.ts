@@ -35,7 +35,7 @@ export type RequestEffect =
   | { readonly is: 'wait'; readonly at: 'before' | 'after'; readonly delayMs?: number | undefined }
   | StaleEffect
 
-/** A list omits this many of the latest changes, or all changes after this revision. */
+/** Makes a list stale. The list omits either the number of latest changes in `changes`, or all changes after `revision`. */
 export type StaleEffect = { readonly is: 'stale' } & ({ readonly changes: number } | { readonly revision: number })
 
 export interface WatchEffect {

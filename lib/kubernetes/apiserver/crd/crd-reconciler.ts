@@ -160,7 +160,10 @@ export function computeCrdStatus(
 const pollIntervalMs = 2
 const pollsMax = 2500
 
-/** Waits until all newly created CRDs have their conditions, so that a client can use a kind immediately after creating its CRD. */
+/**
+ * Waits until all newly created CRDs have their conditions, so that a client can use a kind immediately after creating
+ * its CRD. It gives up after `pollsMax` polls.
+ */
 export function* awaitCrdConditions({ ctx, definitions }: CrdReader): Flow<void> {
   yield* ask(ctx.self, freshTimeoutMs, 'fresh')
   const waiting = [...definitions.all].filter(({ isNew }) => isNew)

@@ -75,8 +75,8 @@ function canAffect({ effect, changes }: ApiRule, exchange: Exchange): boolean {
 }
 
 /**
- * Rules that apply to any request are evaluated on arrival. Rules limited to changes are evaluated once the request is
- * known to change something.
+ * Rules without `changes` are evaluated when the request arrives. Rules with `changes` are evaluated once the request
+ * is known to change something.
  */
 function* applyRules(matched: MatchedRequest, rules: readonly ApiRule[]): Flow<RequestResult | undefined> {
   const changeRules = rules.filter(({ changes }) => changes === true)

@@ -52,7 +52,7 @@ export function* measureLongRunning(
     throw error
   } finally {
     metrics.trackLongRunning(incoming, target, -1)
-    if (code === 200) incoming.auditRecord?.complete() // On an error, the code that catches it audits the response.
+    if (code === 200) incoming.auditRecord?.complete() // If the handler throws, the caller that catches the error audits the response.
     metrics.recordRequest(incoming, target, code, ctx.nowMs - startMs)
   }
 }

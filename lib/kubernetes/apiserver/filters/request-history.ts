@@ -156,7 +156,7 @@ class RequestRecording implements HistoryRecord {
       changed: revision !== undefined,
       changes,
       ...(revision !== undefined && { revision }),
-      // A 503 means that the store definitely did not apply the write.
+      // After a 503 the outcome is certain, because that code means that the store did not apply the write.
       ...(this.pendingWrites > 0 && code !== 503 && { uncertain: true }),
       ...this.#optionalFields,
       ...((verb === 'list' || verb === 'watch') && { resourceVersion: query.get('resourceVersion') ?? '' }),

@@ -4,7 +4,7 @@
 import type { ApiObject } from '../../object/index.js'
 
 const apiVersion = 'flowcontrol.apiserver.k8s.io/v1'
-/** Upstream resets the spec of an object with this annotation to its default. */
+/** If an object has this annotation, the server resets its spec to the default, as upstream does. */
 const annotations = { 'apf.kubernetes.io/autoupdate-spec': 'true' }
 
 interface LevelRow {

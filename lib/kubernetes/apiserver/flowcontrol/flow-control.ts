@@ -73,8 +73,8 @@ export interface Seat extends SeatRequest {
 }
 
 /**
- * Exempt requests and leader election requests never wait for the thread. Node leases do wait, because there are many
- * and they are less urgent.
+ * Exempt requests and Lease requests, which leader election depends on, never wait for the thread. Requests for node
+ * Leases do wait, because there are many and they are less urgent.
  */
 const isUrgent = (seat: Seat, { resource, namespace }: AuthorizationAttributes): boolean =>
   seat.classification.level.share.isExempt || (resource === 'leases' && namespace !== 'kube-node-lease')
@@ -252,7 +252,8 @@ export class FlowControl {
       handSize: queuingSpec.handSize ?? 1,
       queueLengthLimit: queuingSpec.queueLengthLimit ?? 1
     }
-    // As upstream, a request takes at most 15% of its level's seats, and at most the level's seats divided by the hand size.
+    // As upstream, a request in a level with queues takes at most 15% of the level's seats, and at most the level's
+    // seats divided by the hand size.
     const seatsMax =
       queuing === undefined ? widthMax : Math.min(Math.ceil(share.nominal * 0.15), Math.floor(share.nominal / queuing.handSize))
     const width = Math.min(widthMax, Math.max(1, seatsMax))

@@ -66,7 +66,7 @@ export class FlowControlReconciler {
     }
   }
 
-  /** Returns false if a write failed because the store is unavailable. */
+  /** Returns false if a write got a 5xx response, for example because the store is unavailable. */
   *#reconcile(): Flow<boolean> {
     const [schemas, levels] = this.#read()
     const now = formatTime(this.#reader.ctx.clusterMs)

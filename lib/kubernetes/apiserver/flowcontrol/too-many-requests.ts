@@ -1,4 +1,5 @@
-// The 429 error for a request that can get neither a seat nor a place in a queue. As upstream, the HTTP response is plain text.
+// The 429 error for a request that cannot be queued for a seat, or that has waited too long. As upstream, the HTTP
+// response is plain text.
 
 import { errors, StatusError } from '../../object/index.js'
 import type { HttpReply } from '../request/resource-call.js'

@@ -44,8 +44,8 @@ export const isPendingServingCsr = ({ spec, status }: CertificateSigningRequest)
   (status?.conditions ?? []).length === 0
 
 /**
- * Records the client's address when a CSR is created. A node cannot forge it, because this overwrites any value from
- * the client and nodes cannot update CSRs.
+ * Records the client's address when a kubelet serving CSR is created. A node cannot forge the address, because this
+ * overwrites any value from the client and nodes cannot update CSRs.
  */
 export function recordCsrSourceAddress({ metadata, spec }: CertificateSigningRequest, address = ''): void {
   if (spec?.signerName === signerName) metadata.annotations = { ...metadata.annotations, [sourceAnnotation]: address }

@@ -65,7 +65,10 @@ export const responseBytesMax = 16 << 20
 const httpsPort = 443
 const graceMs = 1000 // Extra time, so that the sockets port reports the timeout first.
 
-/** Sends a single request without redirects or retries, because the responses of an aggregated API server are passed on unchanged. */
+/**
+ * Sends a request without following redirects or `Retry-After`, because the responses of an aggregated API server are
+ * passed on unchanged.
+ */
 export function* callRemote(egress: EgressContext, config: ClientConfig, request: RemoteRequest): Flow<RemoteCallResult> {
   const hop = firstHop(config, request)
   if (hop === undefined) return invalidUrlResult(config)
@@ -136,9 +139,9 @@ export function responseOrError(fetched: Outcome<FetchResponse>, destination: En
 }
 
 /**
- * Calls `send` with the configuration's TLS trust settings. A Service configuration without a CA bundle normally waits
- * for the server's program to inject one. A simulated program never does so and presents its kubelet's certificate,
- * which is accepted in that case.
+ * Calls `send` with the TLS trust settings. If the configuration names a Service and has no CA bundle, it first tries
+ * the kubelets' CA. A real program would inject the bundle later, but a simulated program never does, and presents its
+ * kubelet's certificate instead.
  */
 export function* sendWithTrustFallback<T>(
   { kubeletClient }: Pick<EgressContext, 'kubeletClient'>,
@@ -165,7 +168,10 @@ function firstHop(
   return url && { method, body, timeoutMs, url: { ...url, path: (cleanPath(url.path) + path || '/') + query } }
 }
 
-/** Throws a `StatusError` if the Service has no ready endpoint. */
+/**
+ * An ExternalName Service resolves to its external name. For any other Service, this throws a `StatusError` if there is
+ * no ready endpoint.
+ */
 export function resolveServiceDestination(
   egress: EgressContext,
   { name = '', namespace = '', port = httpsPort }: NonNullable<ClientConfig['service']>

@@ -48,7 +48,7 @@ export function pickServiceEndpoint(
 
 /**
  * Returns all ready endpoints, or undefined if the Service has neither Endpoints nor EndpointSlices yet. Throws a
- * `StatusError` if the Service or port does not exist.
+ * `StatusError` if the Service or a numbered port does not exist. An unknown port name matches no endpoints.
  */
 export function listServiceEndpoints(
   reader: CacheReader,

@@ -18,7 +18,7 @@ export interface NegotiatedFormat {
   readonly isSingleObject?: boolean
   /** True if list items include their kind and API version, which upstream's typed lists omit. */
   readonly includesItemTypeMeta?: boolean
-  /** True if only the metadata of large objects is returned. */
+  /** True if only the metadata of objects is returned. */
   readonly heads?: boolean
   /** True if only objects with an owner reference or a finalizer are returned. */
   readonly tied?: boolean
@@ -144,7 +144,7 @@ function parseIncludeObject(query: Query): IncludeObject {
   }
 }
 
-/** Returns the media type of a request body, which defaults to JSON. Throws if the type is not supported. */
+/** Returns the media type of a request body, which defaults to the first of `accepted`. Throws if the type is not accepted. */
 export function bodyType(contentType: string | undefined, accepted: readonly string[] = supportedTypes): string {
   if (contentType === undefined || contentType === '') return accepted[0] as string
   const { type } = parseMediaType(contentType)

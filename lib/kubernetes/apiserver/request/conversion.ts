@@ -173,8 +173,8 @@ function parseReviewResponse(body: Uint8Array): ReviewResponse | undefined {
 }
 
 /**
- * Returns an error message if the webhook returned the wrong version or a different object. Within the metadata, it may
- * change only labels and annotations.
+ * Returns an error message if the webhook returned the wrong version or kind, omitted the metadata, or changed the
+ * name, namespace or UID.
  */
 function validateConvertedObject(object: ApiObject | null, original: ApiObject, targetVersion: string): string | undefined {
   if (object?.apiVersion !== targetVersion) return `invalid groupVersion (expected ${targetVersion}, received ${object?.apiVersion ?? ''})`

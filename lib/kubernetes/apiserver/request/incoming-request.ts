@@ -21,8 +21,8 @@ export interface IncomingRequest {
   /** True if the request arrived as an actor message. */
   readonly isInternal: boolean
   /**
-   * Options of in-process requests. `heads` means that the metadata of large objects is enough, and its value 'tied'
-   * also selects only objects with an owner or finalizer. `light` marks a request from an informer.
+   * Options of in-process requests. `heads` means that the objects' metadata is enough, and its value 'tied' also
+   * selects only objects with an owner or finalizer. `light` marks a request from an informer.
    */
   readonly heads?: ApiRequest['heads'] | undefined
   readonly light: boolean

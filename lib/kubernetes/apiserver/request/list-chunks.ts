@@ -42,7 +42,7 @@ export type BodyChunk = readonly Uint8Array[]
 /** A generator of chunks. The last chunk is its return value and is not yielded. */
 export type BodyChunks = Generator<BodyChunk, BodyChunk>
 
-/** Yields every chunk, including the last one, which the generator returns. */
+/** Yields every chunk of `chunks`, including the last one, which is the return value of `chunks`. */
 export function* iterateChunks(chunks: BodyChunks): Generator<BodyChunk> {
   for (;;) {
     const { value, done } = chunks.next()

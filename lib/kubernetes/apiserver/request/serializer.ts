@@ -81,7 +81,7 @@ export class ResponseSerializer {
     return { labels: object.metadata.labels, field: name => getOwn(fields, name) ?? '' }
   }
 
-  /** Whether only this entry's metadata is returned. */
+  /** Returns whether the entry is compressed and the client needs only its metadata. */
   #isMetadataOnly(entry: CacheEntry): boolean {
     return this.isRaw && this.accepted.heads === true && entry.isPacked
   }
@@ -136,8 +136,8 @@ export class ResponseSerializer {
   }
 
   /**
-   * Compressed entries are always sent whole, because every event would otherwise have to decompress and scan both the
-   * new and the old object.
+   * Returns whether the entry is sent in the reduced form that informers request. A compressed entry is not, because
+   * every event would have to decompress and scan both the new and the old object.
    */
   #isLight(entry: CacheEntry): boolean {
     return this.isRaw && this.accepted.light === true && !entry.isPacked

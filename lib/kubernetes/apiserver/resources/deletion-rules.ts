@@ -2,9 +2,9 @@
 // finalizers and propagation to dependents.
 //
 // The rules are upstream's (registry/rest BeforeDelete, generic/registry Store.Delete, core/namespace/storage). An
-// object with a grace period or finalizers is only marked for deletion. It is removed when its last finalizer is
-// removed, or when it is deleted with a grace period of 0. If a kind supports graceful deletion, its objects are always
-// marked first, even with no grace period, because controllers watch for `deletionTimestamp`.
+// object with a grace period or finalizers is only marked for deletion. It is removed once it has no finalizers and its
+// grace period is 0. If a kind supports graceful deletion, its objects are always marked first, even with no grace
+// period, because controllers watch for `deletionTimestamp`.
 
 import type { TerminationStrategy } from '../../kinds/index.js'
 import { type ApiObject, type DeleteOptions, errors, formatTime, parseTime } from '../../object/index.js'
@@ -35,7 +35,8 @@ export function decideDeletion(
     if (termination.blocksDeletion(object)) return { kind: 'keep' }
   }
   const grace = applyGracePeriod(resource, options.gracePeriodSeconds, object, nowMs)
-  if (grace === 'pending') return { kind: 'keep' } // During the grace period, a delete cannot change the finalizers either.
+  // A delete that does not shorten the running grace period cannot change the finalizers either.
+  if (grace === 'pending') return { kind: 'keep' }
   setFinalizers(resource, object, options)
   if ((meta.finalizers ?? []).length === 0 && grace === 'none')
     return { kind: 'remove', responseObject: resource.kind.returnsDeletedObject && object }

@@ -80,8 +80,8 @@ export class EventExpiry {
   }
 
   /**
-   * Deletes each object in its own revision, unless it has been modified. It stops if the store fails, and leaves the
-   * rest to the next round.
+   * Deletes each object in a separate transaction, unless the object has been modified. It stops if the store fails,
+   * and leaves the rest to the next round.
    */
   *#delete(objects: readonly KeyRevision[]): Flow<void> {
     const { ctx, store } = this.#storage

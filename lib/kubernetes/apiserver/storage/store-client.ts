@@ -1,11 +1,12 @@
 // A client for the store that sends actor messages and fails over between the store's members.
 //
-// - A definite failure is retried on the next member until the deadline. A read is retried after any failure.
-// - A transaction with an unknown outcome is resent only if the caller marks it as repeatable. Such transactions are
-//   compare-and-swaps, so at most one attempt takes effect.
+// - A definite failure is retried on the next member until the deadline, unless its code is in `nonRetryableCodes`. A
+//   read is also retried after an indefinite failure.
+// - A transaction with an unknown outcome is resent only if the caller marks it as repeatable. A compare-and-swap is
+//   repeatable, because at most one attempt takes effect.
 // - Objects are encrypted and decrypted here (see encryption/), and large ones are compressed before they are sent
 //   (lib/runtime/std/compressed-value.ts).
-// - If membership can change, the client rediscovers the members when none of the known ones responds.
+// - If membership can change, the client rediscovers the members after the last one in its list has failed.
 // - The client switches to the leader once a follower has named it.
 // - Once the store is found to have been restored from a backup, every request fails.
 
@@ -26,7 +27,7 @@ import type {
 import { errors } from '../../object/index.js'
 import type { EncryptionTransformer } from './encryption/encryption-transformer.js'
 
-/** These failures are caused by the request itself, so every member would respond in the same way. */
+/** These failures depend on the request or on the state of the whole store, so trying another member would not help. */
 const nonRetryableCodes = new Set([
   ...['compacted', 'future revision', 'no space', 'over quota', 'corrupt', 'invalid', 'unknown message', 'denied', 'restored'],
   ...['request too large', 'too many ops', 'duplicate key', 'empty key', 'key not found', 'lease not found']
@@ -197,9 +198,9 @@ export class StoreClient {
   /**
    * Runs a transaction. Throws a `StatusError` if an object cannot be encrypted or a result cannot be decrypted.
    *
-   * `repeatable` means that the comparisons can never succeed again once the transaction is applied, so it is safe to
-   * resend after an unknown outcome. A create is not repeatable, because the object may have been deleted in the
-   * meantime.
+   * `repeatable` means that it is safe to resend the transaction after an unknown outcome, usually because its
+   * comparisons can never succeed again once it is applied. A create is not repeatable, because the object may have
+   * been deleted in the meantime.
    */
   *txn(txn: StoreTxn, deadlineMs: number, repeatable: boolean): Flow<TxnOutcome> {
     let uncertain = false

@@ -1,9 +1,9 @@
 // Finds a node's kubelet server and relays requests to it. This is used for exec, attach, port-forward and nodes/proxy.
 // It is also used for the logs and resource usage of an external node, whose kubelet is not an actor in this process.
 //
-// A node reports its own address, and the apiserver's client certificate gives access to every kubelet. A request is
-// therefore sent only to a server that proves to be that node, with a certificate from the cluster CA for both the
-// address and the node's user (KEP-4872).
+// A node reports its own address, and the apiserver's client certificate gives access to every kubelet. An external
+// kubelet must therefore prove that it is that node, with a certificate from the cluster CA for both the address and
+// the node's user (KEP-4872). `trustOf` describes the exceptions.
 //
 // The data does not pass through the apiserver actor. Once the route is known, the HTTP port pipes the bytes.
 
@@ -63,8 +63,8 @@ function validateNodeAddress(address: string, allowsLoopback: boolean): string |
 }
 
 /**
- * kabuki's own nodes present a shared certificate that only kabuki has. If no other machine can join, a user's kubelet
- * on 127.0.0.1 may present it too.
+ * kabuki's own nodes present one shared certificate. If no other machine can join, a user's kubelet on 127.0.0.1 may
+ * present it too.
  */
 function trustOf({ caPem, certPem, keyPem, isAdvertised }: KubeletAccess, name: string, address: string): TlsTrust {
   const client = { certPem, keyPem }

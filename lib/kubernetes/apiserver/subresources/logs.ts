@@ -23,8 +23,8 @@ export interface LogChannel {
   /** Returns false if the client has disconnected. */
   send(bytes: Uint8Array): Flow<boolean>
   /**
-   * This is set for an HTTP client. It holds the request ID, the response headers, and a callback for when the port
-   * starts sending the response itself.
+   * This is set for an HTTP client. It holds the request ID, the response headers, and a callback for when the HTTP
+   * port starts sending the response itself.
    */
   readonly direct?: { readonly id: number; head(): OutgoingHeaders; onStarted(): void }
 }

@@ -37,7 +37,7 @@ export function findStubbedExec(reader: CacheReader, pod: Pod, container: string
 
 export function* sendStubbedOutput({ ctx }: CacheReader, id: number, { answer: stub, streams }: StubbedExec): Flow<void> {
   const http = ctx.port(httpPort)
-  // The client has already received an error, or has disconnected.
+  // If the streams cannot be opened, the client has already received an error or has disconnected.
   if (!(yield* ask(http, clientTimeoutMs, 'converse', { id, ...streams })).ok) return
   for (const name of ['stdout', 'stderr'] as const) {
     const stream = streams.tty ? 'stdout' : name

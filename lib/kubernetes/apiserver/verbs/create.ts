@@ -109,7 +109,7 @@ function* tryCreate(registry: Registry, call: ResourceCall, object: ApiObject, d
     // Validate again after each allocation, so that admission sees the address that will be stored.
     if (round === 1 || allocated !== admission) yield* registry.admission.validate(allocated)
     if (version > 0 && target.verb === 'create' && !dryRun) throw resourceVersionSetError()
-    // The object exists, even though it cannot be decrypted.
+    // An object that cannot be decrypted still exists, so its name is taken.
     if (registry.transformer.decryptErrorOf(key) !== undefined) return { existing: undefined }
     const { object: attempt = object, txnParts } = yield* registry.admission.collectTxnParts(allocated)
     const stored = cacher.format.encode(yield* toStorageVersion(registry, resource, attempt))

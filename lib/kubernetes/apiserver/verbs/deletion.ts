@@ -53,7 +53,7 @@ export function* removeCollection(registry: Registry, call: ResourceCall): Flow<
       return { error }
     }
   }
-  // Do not batch under a fault rule for changes, which counts commits one at a time.
+  // Do not batch if a fault rule with `changes` matches the request, because such a rule counts commits one at a time.
   const canBatch = call.isInternal && call.commitHooks === undefined
   for (let at = 0; at < page.entries.length; ) {
     const batch = page.entries.slice(at, at + (canBatch && at >= deleteBatchSize ? deleteBatchSize : 1))

@@ -24,8 +24,8 @@ export type UpdateDecision = DeletionDecision & { readonly txnParts?: readonly T
 /** The current state of the object, as passed to the `decide` callback. */
 export interface CurrentObject {
   /**
-   * The object in the request's API version. The callback may modify it. An update leaves it unmodified, and shares
-   * nested values with it.
+   * The object in the request's API version. The callback may modify it. The update verb does not, because the new
+   * object shares nested values with it.
    */
   readonly object: ApiObject
   readonly revision: number
@@ -54,7 +54,7 @@ export function* guaranteedUpdate(
   const key = keyOf(resource, call.target.namespace, call.target.name)
   let entry = latest ?? cacher.get(key)
   let confirmed = false
-  let dropsManagedFields = false // The object fits the store only without its managedFields.
+  let dropsManagedFields = false // True once the object has proved too large to store with its `managedFields`.
   for (let attempt = 1; attempt <= attemptsMax; attempt++) {
     if (entry === undefined && !confirmed) {
       entry = yield* readEntry(registry, call, key)

@@ -20,7 +20,7 @@ import { awaitRevision, parseRevision } from './resource-version.js'
 import { isListed, preloadSelectorValues, type Selection, selectionOf, visitSelected } from './selector-matching.js'
 
 const storePageMax = 1000 // The maximum number of keys per store read, when the cache cannot serve the list.
-/** An in-process component receives a page as one message, so its pages end at this size even if the limit has not been reached. */
+/** An in-process component receives a page as one message. If its list has a limit, a page therefore also ends at this size. */
 const internalPageBytesMax = 64 << 20
 
 export interface ListPage {

@@ -39,7 +39,7 @@ export function selectionOf({ resource, target, query, accepted }: ResourceCall)
   const fieldText = query.get('fieldSelector') ?? ''
   const { selectableFields, schema, unsupportedFieldMessage } = resource.kind
   const namespaced = resource.kind.namespaced && !resource.kind.rejectsNamespaceSelector
-  // A custom kind may declare selectable fields, so it rejects unknown ones in the same way even if it declares none.
+  // A custom kind rejects an unknown field with the same message as a kind that has selectable fields, even if its CRD declares none.
   const hasKindFields = selectableFields.length > 0 || schema !== undefined
   const fields = parseFieldSelector(
     fieldText,

@@ -147,7 +147,7 @@ export class WatchBroadcaster {
     if (set.size === 0) this.#indexed.get(group.cacher)?.delete(index)
   }
 
-  /** Ends all watches of a group. `finalEvent` is an optional final event that gives the reason. */
+  /** Ends all watches of a group. If `finalEvent` is provided, it is sent first, to give the reason. */
   end(group: WatcherGroup, output: WatchOutput, finalEvent?: Uint8Array): void {
     const { ids } = group
     group.isClosed = true

@@ -1,7 +1,7 @@
 // Serves a watch request, from its first event to its end.
 //
 // The watch first sends the initial state or the past events that the client requested, as fast as the client reads
-// them. In the same turn in which it catches up, it joins an `WatcherGroup` (see `watch-broadcaster.ts`) to receive live
+// them. In the same turn in which it catches up, it joins a `WatcherGroup` (see `watch-broadcaster.ts`) to receive live
 // events, so no event is lost or sent twice.
 
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'

@@ -177,7 +177,7 @@ function validateSelector(name: string, selector: Selector | undefined): FieldEr
 /** Uses the field names of the Go struct, which appear in upstream's error messages. */
 const withGoFieldNames = ({ path = '', verb = '' }: { path?: string; verb?: string }): object => ({ Path: path, Verb: verb })
 
-/** A review must not have a name, labels or any other metadata. */
+/** A review must not have a name, labels or any other metadata except `managedFields`. */
 function validateEmptyMetadata({ metadata }: ApiObject, detail = 'must be empty'): FieldError[] {
   const { managedFields: _, ...meta } = metadata ?? {}
   return Object.values(meta).some(value => value !== undefined && value !== '') ? [field.invalid('metadata', metadata, detail)] : []

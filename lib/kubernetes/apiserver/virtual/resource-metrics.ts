@@ -1,8 +1,8 @@
 // Serves the metrics.k8s.io API, which reports the resource usage of nodes and pods as metrics-server does.
 // `kubectl top` and autoscalers use it.
 //
-// Nothing is stored: the kubelets are queried on each request. A node that does not respond is omitted, as it is
-// upstream after a failed scrape.
+// The kubelets are queried on demand, and only the results of external nodes are briefly cached. A node that does not
+// respond is omitted, as it is upstream after a failed scrape.
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import type { KubeletRef } from '../../client/index.js'

@@ -106,8 +106,8 @@ const kabukiResources = Object.entries(kabukiResourceNames).map(
 )
 
 /**
- * A plain API server omits the metrics API, because upstream serves it from an add-on. Actors and faults are served
- * only if there is a main thread to query.
+ * A standalone API server (`isPlain`) omits the metrics API, because upstream serves it from an add-on. Actors and
+ * faults are served only if there is a main thread to query.
  */
 export const enabledVirtualResources = (isPlain: boolean, hasMainThread: boolean, gates: Gates): readonly VirtualResource[] => [
   ...virtualResources,

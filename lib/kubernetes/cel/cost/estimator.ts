@@ -16,7 +16,7 @@ import {
 import { type CostEstimate, costRuleOf, sizeOf } from './function-costs.js'
 import { add, exactly, multiply, type Range, unbounded, unboundedRange, union } from './range.js'
 
-/** A variable name, followed by field names and the segments `@items`, `@keys` or `@values`. */
+/** A variable name, followed by field names and the segments `@items`, `@indices`, `@keys` or `@values`. */
 export type SchemaPath = readonly string[]
 
 /** Returns the maximum size of the value at a path in the schema, or undefined if it is unknown. */

@@ -23,7 +23,7 @@ export interface CallToEstimate {
   readonly overload: Overload
   size(arg: Expression): Range
   typeOf(arg: Expression): Type
-  /** The size range of the strings in a list, or undefined if the items are not strings. */
+  /** The size range of a list's items, or undefined if they are neither strings nor bytes. */
   itemSize(list: Expression): Range | undefined
 }
 

@@ -38,8 +38,8 @@ import {
 import { foldConstant } from './constant-folding.js'
 
 /**
- * Every call is charged one unit of work per 8 characters of each string argument, because the cost of most functions
- * does not grow with the length.
+ * Every call is charged one unit of work per 8 characters of each string argument. Work is counted separately from
+ * upstream's cost, which for most functions does not grow with the length.
  */
 const stringWorkShift = 3
 

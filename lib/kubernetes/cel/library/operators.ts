@@ -154,7 +154,7 @@ export const operatorsLibrary: FunctionLibrary = {
     '(optional(list(A)), int) -> optional(A)': indexIfPresent,
     '(optional(map(A, B)), A) -> optional(B)': indexIfPresent
   },
-  // These operators short-circuit, so the interpreter implements them itself. Only their signatures are used.
+  // These operators short-circuit or ignore errors, so the interpreter implements them itself. Only their signatures are used.
   '_&&_': { '(bool, bool) -> bool': () => noOverload },
   '_||_': { '(bool, bool) -> bool': () => noOverload },
   '_?_:_': { '(bool, A, A) -> A': () => noOverload },

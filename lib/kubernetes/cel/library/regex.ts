@@ -9,11 +9,11 @@ import { ErrorValue, List, type Value } from '../values/value.js'
 import type { FunctionLibrary } from './function-signature-parser.js'
 import { RegexCache, type RegexOrError } from './regex-cache.js'
 
-/** Patterns written in rules are cached by their text. The cache is cleared when it reaches this size. */
+/** How many pattern texts are remembered as literals of rules. The set is cleared when it reaches this size. */
 const literalPatternsMax = 5000
 const literalPatterns = new Set<string>()
 const literalRegexCache = new RegexCache(32 << 20)
-/** Patterns that come from objects may never be used again, so their cache is bounded. */
+/** Patterns that come from objects may never be used again, so they have a separate, smaller cache. */
 const dynamicRegexCache = new RegexCache(8 << 20)
 
 /** Compiles a pattern that is a literal in a rule. Returns Go's error message if the pattern is invalid. */

@@ -63,7 +63,7 @@ function find(text: string, part: string, offset: bigint | undefined, meter: Cos
   return at < 0 ? -1n : charactersBefore(at)
 }
 
-/** The length limit for the result of one call. A longer string could not be stored anyway. */
+/** The length limit for the result of `replace` or `join`. A longer string could not be stored anyway. */
 const resultCharactersMax = 10_000_000
 
 function replace(text: string, old: string, replacement: string, count: bigint, meter: CostMeter): Value {

@@ -38,7 +38,7 @@ export class MessageValue extends StructValue {
   }
 }
 
-/** Returns a `ErrorValue` if the value cannot be represented in JSON. */
+/** Returns an `ErrorValue` if the value cannot be represented in JSON. */
 export function valueToJson(value: Value): unknown {
   if (typeof value === 'bigint') return narrowInt64(value)
   if (value instanceof Uint) return Number(value.value)

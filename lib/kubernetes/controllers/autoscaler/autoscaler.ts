@@ -179,8 +179,8 @@ class AutoscalerController {
   }
 
   /**
-   * Returns the highest replica count that any metric proposes. Metrics that fail are ignored, unless the remaining
-   * ones would scale the target down. In that case the result is undefined.
+   * Returns the highest replica count that any metric proposes. Metrics that fail are ignored, unless all of them fail
+   * or the remaining ones would scale the target down. In those cases the result is undefined.
    */
   *#computeReplicasForMetrics(
     key: string,

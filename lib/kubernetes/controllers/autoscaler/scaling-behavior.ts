@@ -6,7 +6,7 @@ import type { HorizontalPodAutoscaler, ScalingRules } from '../../kinds/index.js
 /** The recent recommendations and scale events of one autoscaler. */
 export interface ScalingHistory {
   readonly recommendations: readonly { readonly replicas: number; readonly atMs: number }[]
-  readonly scaleEvents: readonly { readonly delta: number; readonly atMs: number }[] // The change is positive for a scale-up.
+  readonly scaleEvents: readonly { readonly delta: number; readonly atMs: number }[] // `delta` is positive for a scale-up.
 }
 
 export const emptyScalingHistory: ScalingHistory = { recommendations: [], scaleEvents: [] }

@@ -66,7 +66,7 @@ class CertificateSigningController {
 
 const conditionsOf = ({ status }: CertificateSigningRequest): readonly Condition[] => status?.conditions ?? []
 
-/** Returns whether the request is approved, has no certificate yet, and is neither denied nor failed. */
+/** Returns whether the request is approved, has no certificate yet, and is not denied, failed or being deleted. */
 function isAwaitingSigning(request: CertificateSigningRequest): boolean {
   const types = conditionsOf(request).map(({ type }) => type)
   if (isBeingDeleted(request) || (request.status?.certificate ?? '') !== '') return false

@@ -44,7 +44,10 @@ class CronJobController {
     this.#jobs.addHandler({ add: enqueueOwner, update: (old, job) => [old, job].forEach(enqueueOwner), delete: enqueueOwner })
   }
 
-  /** Queues the CronJob for the next run of its new schedule. Runs of the new schedule that lie in the past are skipped. */
+  /**
+   * Queues the CronJob for the next run of its new schedule, so that the change does not immediately start a run that
+   * lies in the past.
+   */
   #handleScheduleChange(cronJob: CronJob): void {
     const { nextSyncMs } = planCronJob(cronJob, this.#scope.ctx.clusterMs)
     if (nextSyncMs === undefined) this.#queue.add(objectKey(cronJob.metadata))
@@ -114,7 +117,10 @@ class CronJobController {
     return status
   }
 
-  /** Creates the Job and returns the status that includes it. Returns undefined if the caller should retry. */
+  /**
+   * Creates the Job and returns the status that includes it. The status is unchanged if the namespace is terminating or
+   * an unrelated Job has the same name. Returns undefined if the caller should retry.
+   */
   *#startJob(cronJob: CronJob, status: CronJobStatus, startMs: number): Flow<CronJobStatus | undefined> {
     const desired = buildJob(cronJob, startMs)
     const created = yield* this.#scope.client.create(resources.jobs, desired)

@@ -104,7 +104,7 @@ function formatZonedTime(ms: number, offsetMinutes: number): string {
   return `${local.slice(0, -1)}${offsetMinutes < 0 ? '-' : '+'}${padTwoDigits(Math.floor(minutes / 60))}:${padTwoDigits(minutes % 60)}`
 }
 
-/** Returns the finished Jobs that exceed the history limits, oldest first. */
+/** Returns the oldest completed Jobs and the oldest failed Jobs, as many as exceed each history limit. */
 export function jobsOverHistoryLimit({ spec }: CronJob, jobs: readonly Job[]): readonly Job[] {
   const surplus = (type: string, limit = jobs.length): readonly Job[] => {
     const finished = jobs.filter(({ status }) =>

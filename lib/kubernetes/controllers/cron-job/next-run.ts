@@ -32,7 +32,7 @@ function matchesDay({ days, months, weekdays, isEitherDay }: CronSchedule, local
   return isEitherDay ? days.has(day) || matchesWeekday : days.has(day) && matchesWeekday
 }
 
-/** Returns the next midnight. If the clocks are set back before then, it is an hour later than a 24-hour day suggests. */
+/** Returns the next local midnight. The day may be longer or shorter than 24 hours because of a daylight saving change. */
 function nextMidnightMs(ms: number, localMs: number, zone: string): number {
   const nextMs = ms + dayMs - (localMs % dayMs)
   const timeOfDayMs = (nextMs + (zoneOffsetMinutes(zone, nextMs) ?? 0) * minuteMs) % dayMs

@@ -59,8 +59,8 @@ export function targetNodeOf({ spec }: Pod): string | undefined {
 }
 
 /**
- * Returns whether the pod has the current template. It compares the revision hash, or the template generation for
- * legacy pods that have no hash.
+ * Returns whether the pod has the current template, which is the case if either its revision hash or its legacy
+ * template generation matches.
  */
 export function isUpdated({ metadata }: Pod, set: DaemonSet, hash: string): boolean {
   const generation = set.metadata.annotations?.[generationAnnotation]

@@ -21,11 +21,11 @@ export const daemonSetController: ControllerDefinition = {
   start: scope => new DaemonSetController(scope)
 }
 
-const burstPods = 250 // The maximum number of pods created or deleted in one sync. Upstream has the same limit.
+const burstPods = 250 // One sync creates at most this many pods, and deletes at most this many. Upstream has the same limit.
 // Failed pods are replaced with a backoff. A pod that its kubelet rejects fails immediately, and so would its replacement.
 const initialBackoffMs = 1_000
 const backoffMaxMs = 900_000
-/** Limits the backoff entries, which are kept per DaemonSet and node. The oldest entry is evicted first. */
+/** Limits the backoff entries, which are kept per DaemonSet generation and node. The oldest entry is evicted first. */
 const backoffEntriesMax = 10_000
 
 interface Backoff {

@@ -31,7 +31,10 @@ export function newReplicaSetSize(deployment: Deployment, all: readonly ReplicaS
   return newSize + Math.max(0, Math.min(surgeCapacity, desiredSizeOf(deployment) - newSize))
 }
 
-/** Plans the next step of a rolling update. It scales the new ReplicaSet up if possible, and otherwise scales the old ones down. */
+/**
+ * Plans the next step of a rolling update. It scales the new ReplicaSet towards the desired size if possible, and
+ * otherwise scales the old ones down.
+ */
 export function planRollingUpdate(deployment: Deployment, newest: ReplicaSet, old: readonly ReplicaSet[]): ScaleOperation[] {
   const all = [...old, newest]
   const desired = desiredSizeOf(deployment)

@@ -48,7 +48,7 @@ import {
   withTerminatingReplicas
 } from './deployment-status.js'
 
-/** Thrown when a write fails. It aborts the current sync, and the Deployment is retried later. */
+/** Thrown when an API request fails or a ReplicaSet name is taken. It aborts the current sync, and the Deployment is retried later. */
 class SyncAbortedError extends Error {}
 
 const nameLengthMax = 253

@@ -77,7 +77,7 @@ export function calculateBaseStatus(
   }
 }
 
-/** Adds `terminatingReplicas`, unless a replica set was last synced without counting them. */
+/** Adds `terminatingReplicas`, unless its feature gate is off or a ReplicaSet was last synced without counting terminating pods. */
 export function withTerminatingReplicas(status: DeploymentStatus, replicaSets: readonly ReplicaSet[], gates: Gates): DeploymentStatus {
   const isUnknown = ({ status: replicaSetStatus }: ReplicaSet): boolean =>
     !!replicaSetStatus?.observedGeneration && replicaSetStatus.terminatingReplicas === undefined
@@ -100,7 +100,8 @@ export function calculateRolloutStatus(
   const current = findCondition(deployment.status?.conditions, 'Progressing')
   if (!hasProgressDeadline(deployment)) conditions = removeCondition(conditions, 'Progressing')
   else {
-    // A completed rollout stays complete until the template or size changes. Replacing individual pods does not count as a rollout.
+    // A completed rollout stays complete while all pods have the current template. Replacing individual pods does not
+    // count as a rollout.
     const wasComplete = (status.replicas ?? 0) === (status.updatedReplicas ?? 0) && current?.reason === 'NewReplicaSetAvailable'
     if (!wasComplete) conditions = updateProgressingCondition(deployment, status, newest, current, conditions, nowMs)
   }

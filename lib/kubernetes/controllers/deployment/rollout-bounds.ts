@@ -5,8 +5,8 @@ import type { IntOrString } from '../../object/index.js'
 
 /**
  * Converts both bounds to pod counts. A percentage of the desired size rounds up for `maxSurge` and down for
- * `maxUnavailable`. If both are zero the rollout could not progress, so `maxUnavailable` becomes 1, as in upstream's
- * ResolveFenceposts. It never exceeds the replica count.
+ * `maxUnavailable`. If both are zero a rolling update could not progress, so `maxUnavailable` becomes 1, as in
+ * upstream's ResolveFenceposts. `maxUnavailable` never exceeds the replica count.
  */
 export function resolveRolloutBounds(deployment: Deployment): { readonly maxSurge: number; readonly maxUnavailable: number } {
   const { strategy, replicas = 1 } = deployment.spec

@@ -96,8 +96,8 @@ class EndpointSliceController {
     }
     this.#slices.addHandler({ add: sliceChanged, update: (_, slice) => sliceChanged(slice), delete: sliceChanged })
     this.#endpoints.addHandler({
-      // Endpoints without a Service are left over, or were created while it was being deleted. No other event would
-      // trigger their cleanup (upstream's checkLeftoverEndpoints).
+      // Endpoints without a Service may be left over, or may have been created while the Service was being deleted. No
+      // other event would trigger their cleanup (upstream's checkLeftoverEndpoints).
       add: ({ metadata }) => {
         const key = objectKey(metadata)
         if (this.#services.store.get(key) === undefined) this.#endpointsQueue.add(key)

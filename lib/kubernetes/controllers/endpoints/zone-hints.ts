@@ -20,8 +20,8 @@ export function wantsZoneHints(annotations: Readonly<Record<string, string>> | u
 }
 
 /**
- * Returns each zone's share of the allocatable CPU. Returns undefined if a node has no zone or no CPU, or if there are
- * fewer than two zones.
+ * Returns each zone's share of the allocatable CPU of the ready worker nodes. Returns undefined if such a node has no
+ * zone or no CPU, or if there are fewer than two zones.
  */
 export function cpuSharesByZone(nodes: Iterable<Node>): ReadonlyMap<string, number> | undefined {
   const cpuByZone = new Map<string, number>()

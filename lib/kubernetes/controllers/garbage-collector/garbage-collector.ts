@@ -31,8 +31,8 @@ import {
 } from './owner-graph.js'
 
 /**
- * Returns whether the object is a reason to start the collector. Normally the dependents start it. Leases are ignored
- * because every node has one, so a node's deletion starts it instead.
+ * Returns whether the object is a reason to start the collector. Normally any object with an owner is. Leases are an
+ * exception, because every node owns one. The deletion of a node starts the collector instead.
  */
 const needsCollector = ({ kind, metadata }: ApiObject, deleted: boolean): boolean => {
   if (deleted) return kind === 'Node'
@@ -70,7 +70,7 @@ export const garbageCollector: ControllerDefinition = {
   start: scope => new GarbageCollector(scope)
 }
 
-const discoveryIntervalMs = 30_000 // Upstream uses the same interval. A change to a CRD triggers discovery immediately.
+const discoveryIntervalMs = 30_000 // Upstream uses the same interval. A change to a CRD also triggers discovery.
 const deleteAttemptsMax = 10 // The number of attempts to delete an object that keeps changing, before backing off.
 // How long to wait for the first list of a newly discovered kind that does not respond. During orphaning, a missed
 // dependent would wrongly be deleted. Orphaning therefore waits as long as it would take the controller manager to lose

@@ -200,7 +200,7 @@ export class OwnerGraph {
     this.#pruneIfIsolated(owner)
   }
 
-  /** Removes a node that has neither owners nor dependents, unless it is being deleted. */
+  /** Removes an object from the graph if it has neither owners nor dependents, unless it is being deleted. */
   #pruneIfIsolated(uid: string): void {
     const node = this.#nodes.get(uid)
     if (node !== undefined && isLiveRoot(node) && !this.#ownerRecords.has(uid)) this.#nodes.delete(uid)
@@ -228,8 +228,8 @@ const noOwners: readonly OwnerReference[] = []
 const isLiveRoot = ({ owners, beingDeleted }: GraphNode): boolean => owners.length === 0 && !beingDeleted
 
 /**
- * Returns whether two versions of a node are equivalent for the graph. Names and namespaces are not compared, because
- * they never change for a UID.
+ * Returns whether two versions of an object are equivalent for the graph. Names and namespaces are not compared,
+ * because they never change for a UID.
  */
 const isSameNode = (first: GraphNode, second: GraphNode): boolean =>
   first.resource === second.resource &&

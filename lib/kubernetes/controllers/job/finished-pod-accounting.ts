@@ -13,7 +13,7 @@ export interface TrackingResult {
   readonly status: JobStatus
   /** The pods whose tracking finalizer can be removed once the status is stored. */
   readonly podsToRelease: readonly Pod[]
-  /** True if more pods have finished than one status update can record, so another sync is needed. */
+  /** True if this status update records the maximum number of finished pods, so another sync is needed for any others. */
   readonly isFull: boolean
   /** The Complete or Failed condition to set once all pods have terminated. */
   readonly finishedCondition: Condition | undefined

@@ -56,7 +56,7 @@ export function evaluateFinishedCondition(snapshot: JobSnapshot, nowMs: number):
 
 /**
  * Returns the time at which `activeDeadlineSeconds` expires, in Unix milliseconds. Returns Infinity if the Job has no
- * deadline or is suspended.
+ * deadline, has not started or is suspended.
  */
 export function activeDeadlineAtMs(job: Job): number {
   const { activeDeadlineSeconds } = job.spec
@@ -90,7 +90,11 @@ export interface JobPodsPlan {
   readonly afterMs?: number // The remaining backoff before the missing pods may be created.
 }
 
-const burstPods = 500 // The maximum number of pods created or deleted in one sync. Upstream has the same limit.
+/**
+ * The maximum number of pods created or deleted in one sync, except that suspending a Job deletes all its active pods
+ * at once. Upstream has the same limit.
+ */
+const burstPods = 500
 
 /** Decides which pods to create or delete. A single plan never does both. */
 export function planPods(snapshot: JobSnapshot, backoff: BackoffRecord | undefined, nowMs: number): JobPodsPlan {

@@ -104,7 +104,7 @@ class NamespaceController {
     const deletable = served.filter(({ namespaced, verbs }) => namespaced && verbs.includes('delete') && verbs.includes('list'))
     const isPods = ({ group, plural }: DiscoveredResource): boolean => group === '' && plural === 'pods'
     const podsReport = yield* this.#deleteKinds(namespace, deletable.filter(isPods))
-    // A discovery failure does not stop the deletion here. It can hide other workload kinds, but never pods.
+    // A discovery failure does not stop the deletion here. It can hide other kinds, but never pods.
     if (podsReport.remaining.length > 0 || podsReport.deletionFailures.length > 0) return { ...podsReport, discoveryFailures }
     const othersReport = yield* this.#deleteKinds(
       namespace,

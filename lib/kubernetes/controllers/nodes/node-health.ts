@@ -69,8 +69,9 @@ const conditionTaints: readonly { type: string; status: string; key: string }[] 
 const noScheduleKeys: ReadonlySet<string> = new Set([...conditionTaints.map(({ key }) => key), unschedulableTaint])
 
 /**
- * Returns the taints that the node should have, given its conditions and whether it is cordoned. NoExecute taints are
- * included only if `shouldEvict` is true. If nothing changes, it returns the original array.
+ * Returns the taints that the node should have, given its conditions and whether it is cordoned. The not-ready and
+ * unreachable NoExecute taints are included only if `shouldEvict` is true. If nothing changes, it returns the original
+ * array.
  */
 export function planNodeTaints(node: Node, shouldEvict: boolean, nowMs: number): readonly Taint[] {
   const old = node.spec?.taints ?? []
@@ -95,8 +96,8 @@ export const isSameTaint = (a: Taint, b: Taint): boolean => a.key === b.key && a
 export type ZoneState = 'Normal' | 'PartialDisruption' | 'FullDisruption'
 
 /**
- * Follows upstream's ComputeZoneState. A zone is fully disrupted if no node is ready. It is partially disrupted if more
- * than two nodes, and at least `unhealthyFraction` of all nodes, are not ready.
+ * Follows upstream's ComputeZoneState. A zone is fully disrupted if none of its nodes is ready. It is partially
+ * disrupted if more than two of its nodes, and at least `unhealthyFraction` of them, are not ready.
  */
 export function computeZoneState(ready: number, notReady: number, unhealthyFraction: number): ZoneState {
   if (ready === 0 && notReady > 0) return 'FullDisruption'

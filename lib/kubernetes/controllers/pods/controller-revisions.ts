@@ -75,8 +75,8 @@ export class RevisionHistory<T extends RevisionOwner> {
   }
 
   /**
-   * Adopts and releases revisions as needed, and returns the owner's revisions, oldest first. Returns undefined if the
-   * caller should retry.
+   * Adopts and releases revisions as needed, and returns the owner's revisions, lowest revision number first. Returns
+   * undefined if the caller should retry.
    */
   *listOwned(owner: T): Flow<readonly ControllerRevision[] | undefined> {
     const inNamespace = this.informer.store.byIndex('namespace', owner.metadata.namespace ?? '')
@@ -158,7 +158,7 @@ export class RevisionHistory<T extends RevisionOwner> {
 
 /**
  * Returns the template's existing revision, if any, and the revision number that it should have. `revisions` must be
- * sorted oldest first.
+ * sorted by ascending revision number.
  */
 export function planRevision(
   template: PodTemplateSpec,

@@ -1,8 +1,8 @@
-// `PodControl` creates and deletes a workload's pods in concurrent batches, and records an event on the owner for each
-// pod.
+// `PodControl` creates and deletes a workload's pods in batches of concurrent requests, and records an event on the
+// owner for each pod.
 //
-// Creation uses a slow start, like upstream's slowStartBatch. Each batch is twice as large as the previous one, and is
-// sent only if that one succeeded.
+// Creation uses a slow start, like upstream's slowStartBatch. Batches double in size up to `batchMax`, and each is sent
+// only if the previous one succeeded.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiError, type EventRecorder, isNamespaceTerminating, resources } from '../../client/index.js'

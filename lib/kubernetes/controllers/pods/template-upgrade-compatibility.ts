@@ -35,8 +35,8 @@ export function isMarkedEquivalent({ metadata }: ApiObject, revisionTemplate: Po
 }
 
 /**
- * Call this when a workload's latest revision does not match its template. If an earlier release considered it a match,
- * this returns the revision annotated as equivalent. Otherwise it returns undefined.
+ * Call this when a workload's latest revision does not match its template. If an earlier kabuki release considered the
+ * two a match, this returns the revision annotated as equivalent. Otherwise it returns undefined.
  */
 export function markIfLegacyEquivalent<T extends ApiObject>(
   latest: T,

@@ -1,7 +1,7 @@
 // The ResourceQuota controller copies new limits into a quota's status and computes the namespace's usage. After that,
-// the ResourceQuota admission plugin updates the usage on each write, and the controller only recounts periodically.
+// the ResourceQuota admission plugin updates the usage on each write, and the controller recounts periodically.
 //
-// If a kind cannot be listed, it keeps its previous usage, if any. All other kinds are still counted, and their limits
+// A kind that cannot be listed keeps its previous usage, if any. All other kinds are still counted, and their limits
 // are enforced.
 
 import type { Flow } from '../../../runtime/actor/index.js'

@@ -2,7 +2,7 @@
 // finalizer to keep a deleted ServiceCIDR until no Service needs it.
 //
 // The default ServiceCIDR is created Ready (see `lib/kubernetes/apiserver/bootstrap/bootstrap.ts`). The controller
-// therefore starts only when another one exists or the default one is deleted.
+// therefore starts only when another one exists, or when the default one is being deleted or lacks its finalizer.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'

@@ -140,8 +140,8 @@ function planMaxUnavailableUpdate(
 }
 
 /**
- * Returns the revision for a new pod. An ordinal that is below the partition, or that the update has not reached yet,
- * keeps the current revision.
+ * Returns the revision for a new pod. With the RollingUpdate strategy, an ordinal below the partition keeps the current
+ * revision. If no partition is set, the ordinals that the update has not reached yet keep it.
  */
 function revisionFor({ set, pods, current, update }: StatefulSetSnapshot, ordinal: number): ControllerRevision {
   const { type, rollingUpdate } = set.spec.updateStrategy ?? {}

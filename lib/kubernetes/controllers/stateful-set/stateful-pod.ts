@@ -48,8 +48,8 @@ export function buildStatefulPod(set: StatefulSet, ordinal: number, revision: Co
 const identityLabels = (name: string, ordinal: number): Record<string, string> => ({ [nameLabel]: name, [indexLabel]: String(ordinal) })
 
 /**
- * Returns the pod with the correct identity labels and volumes, or the same object if it already has them. They can be
- * wrong if the pod was adopted or the claim templates have changed.
+ * Corrects the pod's identity labels and volumes. Returns the same object if its name label and volumes are already
+ * correct. They can be wrong if the pod was adopted or the claim templates have changed.
  */
 export function withIdentityAndStorage(pod: Pod, set: StatefulSet): Pod {
   const ordinal = ordinalOf(pod, set)

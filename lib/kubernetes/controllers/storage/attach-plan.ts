@@ -20,11 +20,11 @@ export interface AttachPlan {
   readonly detach: readonly VolumeAttachment[]
   /** The pods that cannot use the volume because it is attached to another node, each with an error message. */
   readonly blockedPods: readonly { readonly pod: Pod; readonly message: string }[]
-  /** When to plan again, if a detach is waiting for an unresponsive node to time out. */
+  /** When to plan again, if a detach is waiting for an unready node to time out. */
   readonly recheckAtMs: number | undefined
 }
 
-/** As in upstream, a volume is forcibly detached from a node that has been unresponsive for this long. */
+/** As in upstream, a volume that no pod needs on an unready node is forcibly detached after this long. */
 const forceDetachAfterMs = 360_000
 const outOfServiceTaint = 'node.kubernetes.io/out-of-service'
 

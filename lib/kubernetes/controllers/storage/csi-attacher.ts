@@ -1,5 +1,5 @@
 // Creates VolumeAttachments for the nodes where pods need a CSI volume, and deletes them when they are no longer needed
-// (upstream's attachdetach-controller). The driver's external-attacher carries them out.
+// (upstream's attachdetach-controller). The driver's external-attacher does the actual attaching and detaching.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type EventRecorder, indexers, resources } from '../../client/index.js'

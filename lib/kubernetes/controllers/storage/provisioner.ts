@@ -1,8 +1,8 @@
-// Provisions volumes as directories on nodes, like local-path-provisioner in kind, and deletes them together with their
-// claims.
+// Provisions volumes as directories on nodes, like local-path-provisioner in kind. A volume with the reclaim policy
+// Delete is deleted once its claim is gone.
 //
 // A volume is usable on one node only. This is the node of the first pod if the storage class waits for a consumer, and
-// otherwise any schedulable node.
+// otherwise any schedulable node without taints.
 //
 // No volumes are provisioned on external nodes, because nothing there would create the directory for a non-root pod or
 // delete it. A provisioner that runs on such a node can do that instead.

@@ -31,7 +31,10 @@ function ensurePhase({ status }: PersistentVolume, desired: 'Available' | 'Bound
   return status?.phase === desired ? noAction : { step: 'phase', phase: desired }
 }
 
-/** Plans for a volume whose claim has been deleted. A dynamically provisioned volume is left for its provisioner to delete. */
+/**
+ * Plans for a volume whose claim has been deleted or is bound to another volume. A dynamically provisioned volume is
+ * left for its provisioner to delete.
+ */
 function planReleased({ metadata, spec, status }: PersistentVolume): VolumePlan {
   if (status?.phase !== 'Released' && status?.phase !== 'Failed') return { step: 'phase', phase: 'Released' }
   const policy = spec.persistentVolumeReclaimPolicy

@@ -91,7 +91,7 @@ export function webhookConfiguration<T extends Webhook>(
   } satisfies Partial<KindDefinition<WebhookConfiguration<T>>>
 }
 
-/** The review resources for which webhooks are never called. */
+/** The review resources that are excluded from admission webhooks, by API group. */
 const excludedResourcesByGroup = new Map([
   ['authentication.k8s.io', ['selfsubjectreviews', 'tokenreviews']],
   ['authorization.k8s.io', ['localsubjectaccessreviews', 'selfsubjectaccessreviews', 'selfsubjectrulesreviews', 'subjectaccessreviews']]

@@ -1,8 +1,8 @@
 // Normalizes a CRD's schema and checks the type of each keyword's value. The generated schemas cover this only down to
 // the first `items` or `additionalProperties`, below which upstream uses custom decoders.
 //
-// A schema can be a megabyte in size, and mostly consists of fields with just a type and a description. Such subschemas
-// are marked as trivial. They cannot fail validation, so later passes skip them.
+// A schema can be a megabyte in size, and mostly consists of fields with little more than a type and a description.
+// Such subschemas are marked as trivial, so that later validation passes can skip them.
 
 import { type FieldError, field, isMap } from '../../object/index.js'
 import { FieldValidator } from '../field-validator.js'

@@ -77,7 +77,10 @@ function checkType(validator: FieldValidator, schema: JsonSchema, level: Level):
   }
 }
 
-/** A schema may restrict only the names in the metadata. The rest is the same for every object. */
+/**
+ * Checks the schemas of `kind`, `apiVersion` and `metadata`. In the top-level metadata, a CRD may restrict only `name`
+ * and `generateName`, because the other fields are the same for every kind.
+ */
 function checkMetaFields(validator: FieldValidator, schema: JsonSchema, level: Level): void {
   const isObject = level === 'root' || schema['x-kubernetes-embedded-resource'] === true
   const { kind, apiVersion, metadata } = schema.properties ?? {}

@@ -202,7 +202,10 @@ function effectivePodTemplate({ template, volumeClaimTemplates: claims = [] }: S
   return { ...template, spec: podSpec }
 }
 
-/** These two fields are checked only on create. They are immutable, and objects that predate the checks must remain updatable. */
+/**
+ * `serviceName` and `volumeClaimTemplates` are checked only on create. They are immutable, and objects that predate the
+ * checks must remain updatable.
+ */
 function validateNewStatefulSet({ spec }: StatefulSet): readonly FieldError[] {
   const validator = new FieldValidator('spec')
   validator.matchIfSet('serviceName', spec.serviceName, dns1123LabelErrors)

@@ -85,7 +85,10 @@ interface Replicated extends ApiObject {
   }
 }
 
-/** For ReplicaSets and ReplicationControllers: no partial count may exceed `replicas`. */
+/**
+ * Validates the status of a ReplicaSet or ReplicationController. The fully labeled, ready and available counts may not
+ * exceed `replicas`.
+ */
 export function validateReplicaStatus({ status = { replicas: 0 } }: Replicated): readonly FieldError[] {
   const validator = new FieldValidator('status')
   const { replicas = 0, readyReplicas = 0, availableReplicas = 0 } = status

@@ -1,7 +1,8 @@
 // Validates status updates of a Job, from the built-in controller or any other (`ValidateJobStatusUpdate` in
 // pkg/apis/batch/validation).
 //
-// A rule is checked only if its fields change, so that a status that predates the rule does not block other updates.
+// Most rules are checked only if their fields change, so that a status that predates a rule does not block other
+// updates.
 
 import type { Gates } from '../../feature-gates/index.js'
 import { type FieldError, findCondition, immutableMessage, isConditionTrue, parseTime, semanticEqual } from '../../object/index.js'
@@ -138,7 +139,10 @@ function checkIndexes(validator: FieldValidator, change: StatusChange): void {
   if (common !== undefined) validator.invalid('failedIndexes', failed, `failedIndexes and completedIndexes overlap at index: ${common}`)
 }
 
-/** Terminal conditions cannot be reverted, and counters cannot decrease. */
+/**
+ * Terminal conditions cannot be reverted, and the `failed` count cannot decrease. Neither can `succeeded`, except in an
+ * Indexed Job whose `completions` equals its `parallelism`, because such a Job can be scaled down.
+ */
 function checkTransitions(validator: FieldValidator, change: StatusChange): void {
   const { job, status, before, is, was } = change
   for (const type of ['Failed', 'Complete', 'FailureTarget'] as const) {

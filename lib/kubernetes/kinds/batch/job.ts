@@ -246,8 +246,8 @@ function validateJobUpdate({ spec }: Job, { spec: old, status }: Job, gates?: Ga
 }
 
 /**
- * The scheduling directives and resource requests of a suspended Job may change while it has no pods, because queueing
- * systems decide them late.
+ * Depending on the feature gates, the scheduling directives and resources of a suspended Job may change while it has no
+ * active pods, because queueing systems decide them late.
  */
 function checkSuspendedTemplate(validator: FieldValidator, template: PodTemplateSpec, old: PodTemplateSpec, status: JobStatus): void {
   const isNew = status.startTime === undefined

@@ -1,8 +1,8 @@
 // Defines the PodCertificateRequest kind, with which a kubelet requests a certificate for one pod. The signer responds
 // once, in the status.
 //
-// Checks that need a runtime port, an authorizer or the current time run during admission. These are the request's
-// signature, the permission to sign, and `validateIssuedCertificate`.
+// Checks that need cryptography, an authorizer or the current time run during admission. They cover the request's
+// signature, the permission to sign, and the issued certificate (`validateIssuedCertificate`).
 
 import { type DerValue, decodeBase64, derTags, hexOf, readDer } from '../../../runtime/std/index.js'
 import type { Gates } from '../../feature-gates/index.js'

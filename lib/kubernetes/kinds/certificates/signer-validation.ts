@@ -55,7 +55,10 @@ function validatePrefixedKey(key: string): readonly string[] {
   return errors.length > 0 || key.includes('/') ? errors : ['must be a domain-prefixed key (such as "acme.io/foo")']
 }
 
-/** The name of a signer's trust bundle must start with the signer name. */
+/**
+ * The name of a signer's trust bundle must start with the signer name, written with colons. For `example.com/signer`,
+ * the prefix is `example.com:signer:`.
+ */
 export function validateBundleName(name: string, isPrefix: boolean, signerName = ''): readonly string[] {
   if (signerName === '' && name.includes(':')) return ['ClusterTrustBundle without signer name must not have ":" in its name']
   const prefix = signerName && `${signerName.replaceAll('/', ':')}:`

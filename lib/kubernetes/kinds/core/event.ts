@@ -1,4 +1,4 @@
-// Defines the Event kind, which reports that something happened to an object. Events are kept for one hour.
+// Defines the Event kind, which reports that something happened to an object. By default, events are kept for one hour.
 //
 // core/v1 and events.k8s.io/v1 serve the same objects, which are stored as core/v1.
 
@@ -146,7 +146,7 @@ export function validateEvent(event: Event, reporterField = 'reportingComponent'
   const involvedNamespace = event.involvedObject.namespace ?? ''
   const eventNamespace = event.metadata.namespace ?? ''
   const usesNewApi = event.eventTime !== undefined
-  // Events about cluster-scoped objects belong in the namespace `default`. The newer API also allows `kube-system`.
+  // Events about cluster-scoped objects belong in the namespace `default`. An event with an `eventTime` may also be in `kube-system`.
   if (
     involvedNamespace === ''
       ? !['default', usesNewApi ? 'kube-system' : ''].includes(eventNamespace)

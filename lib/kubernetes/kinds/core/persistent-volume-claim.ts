@@ -132,9 +132,9 @@ export const storageClassNameOf = (annotations: Readonly<Record<string, string>>
   annotations?.[classAnnotation] ?? name ?? ''
 
 /**
- * Keeps `dataSource` and `dataSourceRef` in sync. On a new claim, a `dataSource` that is neither a claim nor a snapshot
- * is silently dropped (pkg/api/persistentvolumeclaim, KEP 1495). Cross-namespace sources are dropped because their
- * feature gate is off.
+ * Keeps `dataSource` and `dataSourceRef` in sync. A newly set `dataSource` that is neither a claim nor a snapshot is
+ * silently dropped, unless `dataSourceRef` is also set (pkg/api/persistentvolumeclaim, KEP 1495). New cross-namespace
+ * sources are dropped because their feature gate is off.
  */
 function normalizeDataSources(spec: PersistentVolumeClaimSpec, old: PersistentVolumeClaimSpec | undefined): void {
   if (spec.dataSourceRef?.namespace && old?.dataSourceRef === undefined) delete spec.dataSourceRef
@@ -237,7 +237,7 @@ function checkAmount(validator: FieldValidator, name: string, text: string): voi
   validator.invalid(name, parsed.ok ? formatQuantity(parsed.quantity) : text, 'must be a valid resource quantity')
 }
 
-/** `storage` is the only native resource that a claim may name. */
+/** `storage` is the only native resource that a claim's allocated resources may name. */
 function checkResourceKey(validator: FieldValidator, list: string, name: string): void {
   if (qualifiedNameErrors(name).length > 0) validator.match(list, name, qualifiedNameErrors)
   else if (isNativeResource(name) && name !== 'storage') validator.notSupported(list, name, ['storage'])

@@ -85,7 +85,10 @@ export function roundResources(resources: ResourceList): void {
   }
 }
 
-/** Returns `Always` if the image has no tag or the tag `latest`, and `IfNotPresent` for other tags and for digests. */
+/**
+ * Returns `Always` if the image has the tag `latest`, or has neither a tag nor a digest. Otherwise, or if the reference
+ * is malformed, it returns `IfNotPresent`.
+ */
 export function defaultPullPolicy(image: string): string {
   const parts = imageReferencePattern.exec(image)?.groups
   if (parts === undefined) return 'IfNotPresent'

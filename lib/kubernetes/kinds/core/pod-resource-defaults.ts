@@ -7,9 +7,9 @@ import type { PodSpec, ResourceList, ResourceRequirements } from './pod-spec.js'
 import { isHugePages } from './pod-spec-validation/resources.js'
 
 /**
- * Completes partially specified pod-level resources. Requests default to the containers' requests, or else to the pod's
- * limits. Huge page limits default to the containers' limits (upstream's `defaultPodRequests` and
- * `defaultHugePagePodLimits`).
+ * Completes partially specified pod-level resources. Huge page limits default to the containers' limits. If the pod
+ * then has any limit, its requests default to the containers' requests, or else to the pod's limits (upstream's
+ * `defaultHugePagePodLimits` and `defaultPodRequests`).
  */
 export function defaultPodResources(spec: PodSpec): void {
   const { resources } = spec

@@ -45,7 +45,7 @@ export function validatePodStatusUpdate(pod: Pod, old: Pod, gates?: Gates): Fiel
 const statusLists = ['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'] as const
 type StatusList = (typeof statusLists)[number]
 
-/** A terminated container must stay terminated, unless its restart policy restarts it. */
+/** A terminated container must stay terminated, unless its restart policy or one of its restart rules restarts it. */
 function checkStateTransitions(
   validator: FieldValidator,
   list: StatusList,

@@ -1,5 +1,5 @@
 // Validates pods and pod templates, with upstream's error messages (pkg/apis/core/validation). The individual checks
-// are grouped by topic in `pod-rules`, and `pod-update-validation.ts` validates updates.
+// are grouped by topic in the folder `pod-spec-validation`, and `pod-update-validation.ts` validates updates.
 
 import type { Gates } from '../../feature-gates/index.js'
 import {

@@ -28,7 +28,10 @@ export function podStatusWarnings({ status }: Pod): readonly string[] {
   return warnings.messages
 }
 
-/** For Deployments and ReplicaSets, whose names become part of their pods' names. */
+/**
+ * Returns the warnings for a workload's pod template. The name of a new workload is also checked, because it becomes
+ * part of its pods' names.
+ */
 export function workloadWarnings(name: string | undefined, template: PodTemplateSpec, isNew: boolean): readonly string[] {
   const warnings = new WarningCollector()
   if (isNew) warnOfPodNames(warnings, name)

@@ -40,7 +40,10 @@ function keepObservedGenerations(status: PodStatus, old: PodStatus): void {
   }
 }
 
-/** These fields are preserved if a client omits them. An empty list clears the claim statuses. */
+/**
+ * Preserves `resourceClaimStatuses` and `extendedResourceClaimStatus` if a client omits them. A client can still clear
+ * `resourceClaimStatuses` by sending an empty list.
+ */
 function keepClaims(status: PodStatus, old: PodStatus): void {
   for (const name of ['resourceClaimStatuses', 'extendedResourceClaimStatus'] as (keyof PodStatus)[])
     if (status[name] === undefined && old[name] !== undefined) Object.assign(status, { [name]: old[name] })

@@ -83,7 +83,7 @@ export const replicationControllerKind: Kind<ReplicationController> = defineKind
   }
 })
 
-/** Only the generated name is checked, not its prefix. */
+/** Checks the full name only. A `generateName` prefix is not checked by itself. */
 const validateLongName = (name: string, isPrefix: boolean): string[] => (isPrefix ? [] : dns1123SubdomainErrors(name).map(rewordInBytes))
 
 /** The labels and the selector default to the labels of the template. */

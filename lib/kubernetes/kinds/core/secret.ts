@@ -36,7 +36,7 @@ export const secretKind: Kind<Secret> = defineKind<Secret>({
     delete secret.stringData
   },
   prepareForUpdate: (secret, old) => {
-    // As in upstream, an update that omits the type keeps the old one.
+    // As in upstream, an empty type falls back to the old one. However, `defaults` runs first and sets an omitted type to Opaque.
     if (!secret.type && old.type) secret.type = old.type
   },
   validate: validateSecret,

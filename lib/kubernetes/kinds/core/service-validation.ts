@@ -167,7 +167,10 @@ function checkClusterIPs(validator: FieldValidator, spec: ServiceSpec): void {
   })
 }
 
-/** A Service's cluster IPs are immutable, unless it changes to or from ExternalName. */
+/**
+ * A Service's cluster IPs cannot be replaced, unless its type changes to or from ExternalName. A secondary IP may be
+ * added or removed.
+ */
 export function validateServiceUpdate({ spec }: Service, { spec: old }: Service): readonly FieldError[] {
   const validator = new FieldValidator('spec')
   const bothHaveClusterIp = old.type !== 'ExternalName' && spec.type !== 'ExternalName'

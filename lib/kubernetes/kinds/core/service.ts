@@ -148,7 +148,7 @@ function defaultService(service: Service): void {
 /** Keeps `clusterIPs` in sync for clients that know only `clusterIP` (upstream's `NormalizeClusterIPs`). */
 function normalizeClusterIPs(spec: ServiceSpec, old?: ServiceSpec): void {
   if (old === undefined) {
-    // The reverse is not done, because a client that sets `clusterIPs` must set both fields.
+    // `clusterIP` is not filled in from `clusterIPs`, because a client that sets `clusterIPs` must set both fields.
     if (spec.clusterIP && (spec.clusterIPs ?? []).length === 0) spec.clusterIPs = [spec.clusterIP]
     return
   }

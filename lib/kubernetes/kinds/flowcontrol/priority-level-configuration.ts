@@ -100,7 +100,10 @@ function rejectType(validator: FieldValidator, name: string, type: string, suppo
   else validator.notSupported(name, type, supported)
 }
 
-/** Upstream's declarative validation checks these union members for every type. An error that is found twice is reported once. */
+/**
+ * Upstream's declarative validation checks which union members are set, even if `type` is invalid. An error that is
+ * found twice is reported once.
+ */
 function checkUnions(validator: FieldValidator, { type, exempt, limited }: PriorityLevelConfiguration['spec']): void {
   if (exempt !== undefined && type !== 'Exempt') validator.forbidden('exempt', '')
   if (limited === undefined) return

@@ -24,7 +24,7 @@ export interface ServiceCIDR extends ApiObject {
 export const serviceCIDRKind: Kind<ServiceCIDR> = defineKind<ServiceCIDR>({
   ...names.serviceCIDRs,
   subresources: [statusSubresource('ServiceCIDR')],
-  // Before 1.36, upstream lists the fields to reset under a misspelled group, so managers own all that they send.
+  // Before 1.36, upstream lists the fields to reset under a misspelled API group, so a field manager owns every field that it sends.
   resetFields: {},
   statusResetFields: {},
   defaults: range => {

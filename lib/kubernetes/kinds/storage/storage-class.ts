@@ -37,7 +37,7 @@ interface Topology {
   matchLabelExpressions?: { key?: string; values?: string[] }[]
 }
 
-/** The default storage class, with the same name and settings as in a kind cluster. */
+/** The default storage class, with the same name and settings as in a cluster made by kind (Kubernetes in Docker). */
 export const standardStorageClass: Omit<StorageClass, 'apiVersion' | 'kind'> = {
   metadata: { name: 'standard', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
   provisioner: 'rancher.io/local-path',

@@ -1,6 +1,6 @@
-// Pure selection of the pods to preempt for a critical pod, following upstream (pkg/kubelet/preemption). Guaranteed
-// pods are spared if Burstable pods free enough, and Burstable pods are spared if BestEffort pods free enough. Within a
-// QoS class, as few pods as possible are chosen, and small pods are preferred.
+// Pure selection of the pods to preempt for a critical pod, following upstream (pkg/kubelet/preemption). Pods of a
+// higher QoS class are spared if the pods of the lower classes free enough. Within a class, the pod that covers most of
+// the remaining shortage is chosen first, and a tie goes to the smaller pod.
 
 import type { Pod } from '../../kinds/index.js'
 import { amountOf, podRequests, type Resources } from '../../scheduler/index.js'

@@ -1,5 +1,5 @@
-// A `ContainerRecord` is a pod worker's private state for one container: its spec and its back-offs. Other modules see
-// only the `ContainerView`.
+// A `ContainerRecord` is a pod worker's mutable state for one container: its spec and its back-offs. The state that is
+// used for planning and for the pod's status is in the `ContainerView`.
 
 import type { Container, Pod } from '../../kinds/index.js'
 import { containersOf } from '../container-view.js'

@@ -98,7 +98,10 @@ function* suggestSimilarImage({ runtime }: PodHost, image: string): Flow<string>
   return `; did you mean the loaded image ${quoted}? Use that name, or rename it with \`kabuki image load --tag\``
 }
 
-/** An image that was pulled with another pod's credentials has to be pulled again. */
+/**
+ * Returns whether the pod may use an image that is already on the node. Under the gate KubeletEnsureSecretPulledImages,
+ * an image that was pulled with credentials that this pod lacks must be pulled again.
+ */
 function* mayUse(host: PodHost, { pod }: EventSubject, image: PulledImage): Flow<boolean> {
   const { gates, runtime } = host
   if (!gates.has('KubeletEnsureSecretPulledImages') || runtime.mayUseImage?.(image, []) !== false) return true

@@ -68,7 +68,7 @@ export function* startContainer(host: PodHost, initialRequest: ContainerStartReq
     )
   const subject = eventReferenceOf({ pod, container, init })
   const includesName = !host.gates.has('ContainerEventsWithoutName')
-  // With thousands of pods, events make up most of the writes. Simulated containers therefore emit only the Started event.
+  // With thousands of pods, events make up most of the writes. A runtime that runs no programs therefore gets no Created event.
   if (programs)
     host.recorder.event(subject, 'Normal', 'Created', includesName ? `Created container: ${container.name}` : 'Container created')
   const { exit, notes, events = [] } = started.value

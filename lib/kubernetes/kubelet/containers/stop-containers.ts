@@ -1,8 +1,8 @@
 // Stops the containers of one pod. It runs the preStop hook, sends the stop signal, and sends SIGKILL when the grace
 // period expires.
 //
-// The signal is sent only after the hook has finished. If the whole pod terminates, it also waits for the containers
-// that must stop earlier. No container outlives its grace period.
+// The stop signal waits for the hook and, if the whole pod terminates, for the containers that must stop earlier. If
+// the grace period expires first, the signal is sent anyway, and SIGKILL follows after `graceSecondsMin`.
 
 import { type Delay, delay, type Flow, type FlowHandle } from '../../../runtime/actor/index.js'
 import type { Container, LifecycleHandler, Pod } from '../../kinds/index.js'

@@ -48,7 +48,7 @@ export class NodePressure {
   }
 }
 
-/** Mirror pods and critical pods are never evicted because of node pressure. */
+/** Mirror pods and critical pods are not evicted for node pressure or for exceeding a local storage limit. */
 export const isExemptFromEviction = (pod: Pod): boolean => isMirror(pod) || isCritical(pod)
 
 const toleratesMemoryPressure = ({ spec }: Pod): boolean =>

@@ -125,8 +125,8 @@ export function expandVariables(text: string, env: Readonly<Record<string, strin
 }
 
 /**
- * Returns variables in the style of Docker links for the Services in the pod's namespace. The `kubernetes` Service is
- * always included.
+ * Returns variables in the style of Docker links for the `kubernetes` Service and, if `enableLinks` is true, for the
+ * Services in the pod's namespace. Services without a cluster IP or ports are skipped.
  */
 export function serviceVariables(services: Iterable<Service>, enableLinks: boolean, namespace: string): Record<string, string> {
   const env: Record<string, string> = {}

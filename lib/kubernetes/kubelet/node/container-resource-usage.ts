@@ -25,7 +25,7 @@ export const memoryAnnotation = 'kabuki.dev/memory-usage'
 
 export const pageBytes = 4_096
 const noWork: ObservedUsage = { cpuCores: 0, memoryBytes: 0 }
-/** A container without requests uses between one and ten times these amounts. */
+/** The baseline of a container without requests is between one and ten times these amounts. */
 const idleUsage = { cpuCores: 0.001, memoryBytes: 8 << 20 }
 /** The node's CPU usage outside its pods. */
 const systemCores = 0.05

@@ -9,7 +9,7 @@ import type { NodeHost } from '../pod-worker-dependencies.js'
 /** A comma-separated list of additional handlers, for example `kubectl annotate nodes --all kabuki.dev/runtime-handlers=runsc,kata`. */
 export const runtimeHandlersAnnotation = 'kabuki.dev/runtime-handlers'
 
-/** The same handlers that the nodes of a kind cluster have. */
+/** The same handlers as on the nodes of a cluster made by kind (Kubernetes in Docker). */
 export const defaultHandlers: readonly string[] = ['runc', 'test-handler']
 
 /** Every node accepts this handler, so that manifests written for a cluster with real containers also work in other clusters. */

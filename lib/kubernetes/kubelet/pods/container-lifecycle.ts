@@ -175,7 +175,10 @@ export class PodContainers {
     if (container.lifecycle?.postStart !== undefined && result.run.phase === 'running') yield* this.#postStart(record, result.run.id)
   }
 
-  /** The runtime keeps the logs of each container's latest run and of the one before it. Older runs are removed. */
+  /**
+   * Keeps the new run `id`, the run `previous` of the same container, and the latest run of every other container. All
+   * other runs of the pod are removed from the runtime, with their logs.
+   */
   #retainRun(id: string, previous: string | undefined): void {
     const referenced = new Set([previous, ...[...this.views.values()].map(({ run }) => run?.id)])
     for (const old of this.#retainedIds) if (!referenced.has(old)) this.#host.runtime.remove(old)
@@ -287,8 +290,8 @@ export class PodContainers {
   }
 
   /**
-   * Resets the containers once all have exited for a pod-wide restart, so that they start as in a new pod. The runtime
-   * keeps the old containers until then, which preserves the pod's volumes.
+   * Resets the containers once all have exited for a pod-wide restart, so that they start as in a new pod. The old
+   * containers stay in the runtime until a new one has started, which preserves the pod's volumes.
    */
   reset(): void {
     for (const [name, { run, restartCount }] of [...this.views]) {

@@ -1,8 +1,8 @@
 // Allocates the addresses of one node's pods from the node's prefix, excluding the network, node and broadcast
 // addresses.
 //
-// A released address is reused only after all others have been, so that clients do not reach a new pod through a stale
-// address.
+// Addresses are allocated round-robin. This delays the reuse of a released address, so clients are unlikely to reach a
+// new pod through a stale one.
 
 import { addressIn, hostIndexOf, prefixOf } from '../../network/index.js'
 

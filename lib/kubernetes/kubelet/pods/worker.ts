@@ -152,7 +152,10 @@ export class PodWorker {
     this.sync()
   }
 
-  /** Terminates the pod because of node pressure, shutdown or preemption. Returns false if it is already terminating. */
+  /**
+   * Terminates and fails the pod, for example because of node pressure, a storage limit, shutdown or preemption.
+   * Returns false if it is already terminating.
+   */
   evict(ending: PodEviction, recordEvent = true): boolean {
     if (this.#ending !== undefined) return false
     this.#terminate({ cause: 'failed', ...ending })
@@ -172,7 +175,8 @@ export class PodWorker {
 
   /** Called when the runtime's thread has died, together with all containers in it. */
   handleRuntimeLost(reason: string): void {
-    this.#isSyncing = true // Syncs are suppressed here, so that no container starts before the init containers have run again.
+    // Syncs are suppressed until the containers have been reset, so that no regular container restarts ahead of the init containers.
+    this.#isSyncing = true
     this.containers.handleRuntimeLost(reason)
     this.#sandbox.handleRuntimeLost()
     if (this.#ending === undefined && !this.#isFinished) this.containers.resetForNewSandbox()

@@ -89,7 +89,7 @@ export class PodWorkers {
 
   #newWorker(pod: Pod): PodWorker {
     const runtime = this.#host.runtimes.findExisting(pod)
-    // With several runtimes, each pod gets its own copy of the host, because its sandbox may change `host.runtime`.
+    // With several runtimes, each pod gets its own copy of the `PodHost`, because its sandbox may change `host.runtime`.
     const host = this.#host.runtimes.all.length === 1 ? this.#host : { ...this.#host, runtime }
     const worker = new PodWorker(host, pod, runtime.recoveredContainers(pod))
     this.#workers.set(worker.uid, worker)

@@ -41,8 +41,9 @@ const resultMessages = {
 } as const
 
 /**
- * A real server nearly always fails its first probe. This time covers two more probes at the default period, and is
- * shorter than the timeout of `settled()`.
+ * How long after a real container's start a failed probe still counts as a delay that `settled()` waits for. A real
+ * server nearly always fails its first probe. This time covers two more probes at the default period, and is shorter
+ * than the timeout of `settled()`.
  */
 const startingMsMax = 22_000
 

@@ -1,6 +1,6 @@
-// Authenticates and authorizes requests to the kubelet by asking the API server, like upstream's kubelet in webhook
-// mode (pkg/kubelet/server/auth.go). Results are cached for a limited time. Requests without credentials are not
-// authenticated.
+// Authenticates and authorizes requests to the kubelet, like upstream's kubelet in webhook mode
+// (pkg/kubelet/server/auth.go). A client certificate identifies the user directly. The API server reviews bearer tokens
+// and permissions, and its results are cached for a limited time. Requests without credentials are rejected.
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'

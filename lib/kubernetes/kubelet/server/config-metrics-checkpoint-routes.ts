@@ -49,7 +49,7 @@ export const probeMetrics: KubeletRoute = {
   serve: ({ workers }) => ({ status: 200, type: prometheusContentType, body: formatFamilies(workers.probeMetrics.families()) })
 }
 
-/** Checkpointing always fails, because a stand-in has no process memory that could be saved. */
+/** Checkpointing is not supported, so this route fails for every container. */
 export const checkpoint: KubeletRoute = {
   name: 'checkpoint',
   methods: ['POST'],

@@ -2,7 +2,7 @@
 // cri/streaming/remotecommand).
 //
 // The kubelet sets up the session and reports how it ended. The stream data does not pass through the kubelet, because
-// the container's shell uses the HTTP port directly.
+// the runtime exchanges it directly with the I/O port that serves HTTP.
 
 import { commandExitStatus } from '../../../io/http/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'

@@ -5,8 +5,9 @@ import { formatQuantity } from '../../object/index.js'
 import { podTotals } from '../../usage/index.js'
 
 /**
- * `spec` must contain the allocated resources. For a running pod, upstream reads the values from the cgroup. The cgroup
- * has only CPU and memory, and has a limit only if the pod or each of its containers sets one.
+ * `spec` must contain the allocated resources. For a running pod, upstream reads the values from the cgroup, which has
+ * only CPU and memory, and has a limit only if the pod or each of its containers sets one. Resources that are set at
+ * pod level are always reported.
  */
 export function setPodResources(status: PodStatus, spec: PodSpec): void {
   const isLimited = (name: string): boolean =>

@@ -38,7 +38,7 @@ export class ObjectWatches {
     return this.#entries.size
   }
 
-  /** Returns a function that stops the watch. */
+  /** Returns a function that removes the watcher. The watch stops when its last watcher is removed. */
   watch(kind: ProjectedKind, namespace: string, name: string, watcher: Watcher): () => void {
     const key = `${kind}/${namespace}/${name}`
     const entry = this.#entries.get(key) ?? this.#startWatch(key, kind, namespace, name)

@@ -1,5 +1,5 @@
-// Removes the files of a locally provisioned volume from this node once its PersistentVolume has been deleted. In kind,
-// a pod of the provisioner does this.
+// Removes the files of a locally provisioned volume from this node once its PersistentVolume has been deleted. In kind
+// (Kubernetes in Docker), a pod of the provisioner does this.
 //
 // If the last observed reclaim policy was not `Delete`, the files are kept for a new PersistentVolume with the same
 // path. A restarted kubelet tracks only the volumes that its pods use, so other volumes remain until the cluster ends.

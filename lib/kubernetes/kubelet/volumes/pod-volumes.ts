@@ -163,7 +163,10 @@ export class PodVolumes {
     return message === undefined ? undefined : { ok: false, volume: name, message }
   }
 
-  /** The path of a local volume must already exist. Volumes of the local provisioner are created here. */
+  /**
+   * The path of a local volume must already exist. If it is a block device and the volume's mode is Filesystem, its
+   * file system is mounted here. Volumes of the local provisioner need no check.
+   */
   *#provideClaimed(files: VolumeFiles, volume: PersistentVolume, claim: string): Flow<MountFailure | undefined> {
     const { metadata, spec } = volume
     const name = metadata.name ?? ''

@@ -1,9 +1,9 @@
 // Builds the virtual files of a pod's volumes, with their permission bits. The functions are pure: the caller fetches
 // the sources and passes them in.
 //
-// An emptyDir lives as long as its pod. A hostPath is a directory of the node that starts out empty, and so is a
-// claimed volume without a CSI driver. Unsupported kinds of volume fail with an error that names the kind, so no volume
-// merely appears to be mounted.
+// An emptyDir lives as long as its pod. A hostPath is a path in the node's virtual file system, which starts with only
+// a few standard files and directories. A claimed volume without a CSI driver is also stored on the node. An
+// unsupported volume type fails with an error that names the type, so no volume merely appears to be mounted.
 
 import { decodeBase64 } from '../../../runtime/std/index.js'
 import type { DownwardFile, KeyToPath, Pod, ProjectedSource, Volume } from '../../kinds/index.js'
@@ -189,7 +189,8 @@ export function buildPodVolumes(pod: Pod, sources: VolumeSources, facts: Downwar
       return { ok: false, volume: volume.name, message: error.message, ...error.at }
     }
     const { files, modes, owners } = draft
-    // As in upstream's plugins, `fsGroup` is not applied to files that belong to the node.
+    // Unless the location specifies otherwise, `fsGroup` is not applied to image volumes or to volumes that persist on
+    // the node. This follows upstream's plugins.
     const { skipsFsGroup = location.lasts === true || volume.image !== undefined, ...locationFields } = location
     const ownership = group !== undefined && !skipsFsGroup && { group, ...(groupPolicy !== undefined && { groupPolicy }) }
     const content = location.name === nodeVolume ? nodeFiles(facts.nodeName) : files
@@ -339,7 +340,7 @@ function addProjected(draft: Draft, source: ProjectedSource, pod: Pod, sources: 
   putCredential(draft, pod, serviceAccountToken.path, token)
 }
 
-/** Adds a credential file. If the pod specifies a user or an `fsGroup`, only they may read it. */
+/** Adds a credential file. If all containers specify the same user, or the pod has an `fsGroup`, the file is not readable by others. */
 function putCredential(draft: Draft, pod: Pod, path: string, text: string): void {
   const user = userOf(pod)
   const isOwned = user !== undefined || pod.spec.securityContext?.fsGroup !== undefined

@@ -1,7 +1,8 @@
-// The router port accepts HTTP requests at one address and forwards them to backends by host and path.
+// Defines the protocol of the Ingress router, an I/O port that accepts HTTP requests at one address and forwards them
+// to backends by host and path.
 //
-// The owner provides a route table. The port selects the backend, terminates TLS and pipes the bytes, including those
-// of WebSockets. Requests never wait for the owner.
+// The actor that owns the router provides a route table. The router selects the backend, terminates TLS and pipes the
+// bytes, including those of WebSockets. Requests never wait for the actor.
 
 import type { Destination, SocketAddress } from '../../../io/sockets/index.js'
 import type { PortKind } from '../../../runtime/actor/index.js'
@@ -11,8 +12,8 @@ export const routerPort: PortKind<RouterProtocol> = { name: 'router' }
 
 export interface RouterProtocol {
   /**
-   * Replaces the route table. A table without hosts closes the listeners. The reply lists the ports that had to be
-   * bound elsewhere on the host. The request is rejected in the same cases as `listen` of the sockets port.
+   * Replaces the route table. A table without hosts closes the listeners. The reply lists the TCP ports that had to be
+   * bound elsewhere on the host machine. The request is rejected in the same cases as `SocketsProtocol.listen`.
    */
   route(table: RouteTable): { readonly moved: readonly { readonly from: number; readonly to: SocketAddress }[] }
 }

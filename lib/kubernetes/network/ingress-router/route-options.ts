@@ -10,7 +10,7 @@ export interface RouteOptions {
   /** Requests for `/` are redirected to this path. */
   readonly appRoot?: string
   readonly cors?: Cors
-  /** A client's address must be in one of the `allowed` ranges and in none of the `denied` ranges. */
+  /** If `allowed` is set, a client's address must be in one of its ranges. The address must not be in any `denied` range. */
   readonly allowed?: readonly string[]
   readonly denied?: readonly string[]
   /** Requires HTTP basic authentication. If there are no users, every request is rejected. */

@@ -1,8 +1,8 @@
 // Merges and orders the lists of a strategic merge patch.
 //
 // The order follows upstream's proposal "preserve order in strategic merge patch". Items in the patch keep the patch's
-// order, and the other items keep the server's. The two groups are interleaved in the server's order if it has both
-// items. Otherwise the patch's item comes first.
+// order, and the other items keep the server's. The two groups are interleaved by comparing the next item of each. If
+// the server's list has both items, its order decides. Otherwise the patch's item comes first.
 
 import type { Json } from '../api-object.js'
 import { goText } from '../go-format.js'

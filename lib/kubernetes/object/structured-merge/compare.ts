@@ -1,8 +1,8 @@
 // Computes which fields were added, changed or removed between two states of an object.
 //
-// Where Go has a struct, absent and empty are the same, so an object without a `strategy` has an empty one. Every write
-// is compared, so equal values must be cheap to skip, and the set of changes is built once, directly in its stored
-// order.
+// A non-pointer Go struct cannot be absent, so an object without a `strategy` is normally compared as if it had an
+// empty one. Every write is compared, so equal values must be cheap to skip, and the set of changes is built once,
+// directly in its stored order.
 
 import { addToMultimap, getOwn } from '../../../runtime/std/index.js'
 import { deepEqual, isMap } from '../json-values-and-metadata.js'

@@ -1,8 +1,9 @@
 // Merges an applied configuration into a live object, and orders the merged lists (typed/merge.go of
 // sigs.k8s.io/structured-merge-diff).
 //
-// Structs and maps merge field by field, associative lists merge item by item, and all other values are replaced. A
-// merge never removes anything. The inputs are not modified, and the result shares values with them.
+// Structs and maps merge field by field unless they are atomic, and associative lists merge item by item. In both
+// cases, whatever the configuration omits is kept. All other values are replaced. The inputs are not modified, and the
+// result shares values with them.
 
 import { isMap, setOwn, shallowCopy } from '../json-values-and-metadata.js'
 import type { Schema, Schemas } from '../schema.js'

@@ -1,8 +1,8 @@
 // Computes the set of fields in a configuration, which its applier then owns (TypedValue.ToFieldSet of
 // sigs.k8s.io/structured-merge-diff).
 //
-// The set contains leaves, list items and map keys. A struct is not a member itself, so applying `spec.replicas` does
-// not take ownership of `spec`.
+// The set contains leaves, items of associative lists and map keys. A field that holds a struct is in the set only if
+// the struct is empty or atomic, so applying `spec.replicas` does not take ownership of `spec`.
 
 import { isMap } from '../json-values-and-metadata.js'
 import type { Schema, Schemas } from '../schema.js'

@@ -56,7 +56,7 @@ export class Cluster {
 
   // Nodes ------------------------------------------------------------------------------------------
 
-  /** The schedulable nodes, interleaved by zone (upstream's nodeTree). A node's `index` is its position. Do not keep the list. */
+  /** All existing nodes, interleaved by zone (upstream's nodeTree). A node's `index` is its position. Do not keep the list. */
   get nodes(): readonly NodeInfo[] {
     if (this.#orderStale) this.#order()
     return this.#ordered
@@ -84,7 +84,7 @@ export class Cluster {
     return node?.node === undefined ? undefined : node
   }
 
-  /** Returns the node's previous facts, which are the current ones if nothing changed. Returns undefined for a new node. */
+  /** Returns the node's previous `NodeFacts`, which are the current ones if nothing changed. Returns undefined for a new node. */
   setNode(object: Node): NodeFacts | undefined {
     const node = this.#getOrCreateNode(object.metadata.name ?? '')
     const before = node.node === undefined ? undefined : node.facts
@@ -156,7 +156,7 @@ export class Cluster {
     return placement
   }
 
-  /** Puts a pod on a node as a trial. Undo it with `removeFrom`. */
+  /** Counts a pod on a node without recording a placement, for example as a trial. Undo it with `removeFrom`. */
   addTo(node: NodeInfo, pod: PodInfo): void {
     node.add(pod)
     this.groups.add(pod, node)
@@ -182,7 +182,10 @@ export class Cluster {
 
   // Nominations ------------------------------------------------------------------------------------
 
-  /** Reserves the capacity that preemption freed on this node for the pod. Pods of lower priority may not use it. */
+  /**
+   * Reserves the capacity that preemption freed on this node for the pod. Other pods may use it only if they have a
+   * higher priority.
+   */
   nominate(pod: PodInfo, nodeName: string): void {
     this.clearNomination(pod.uid)
     const pods = this.#nominated.get(nodeName) ?? new Map<string, PodInfo>()

@@ -20,7 +20,7 @@ export class Workloads {
     if (services?.delete(name) === true && services.size === 0) this.#services.delete(namespace)
   }
 
-  /** `kind` is ReplicaSet, StatefulSet or ReplicationController. */
+  /** `kind` is the kind of the controller, such as ReplicaSet. */
   setOwner(kind: string, namespace: string, name: string, selector: LabelSelector | undefined): void {
     this.#owners.set(`${kind}/${namespace}/${name}`, selectorOf(selector))
   }

@@ -18,7 +18,10 @@ interface PluginSet {
   readonly disabled: ReadonlySet<string>
 }
 
-/** The plugins at the extension points that neither filter nor score. They cannot be disabled. */
+/**
+ * The plugins that a profile must keep at these extension points. A plugin that has a filter is required only if that
+ * filter is enabled.
+ */
 const requiredPlugins = {
   preEnqueue: ['SchedulingGates', 'DynamicResources'],
   queueSort: ['PrioritySort'],

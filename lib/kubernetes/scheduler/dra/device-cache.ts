@@ -87,7 +87,7 @@ export class DeviceCache {
     return claims
   }
 
-  /** Returns the pod's claims, or a message that says which one is missing. */
+  /** Returns the pod's claims, or a message that says which one is missing, is being deleted or belongs to another pod. */
   madeFor(pod: Pod): readonly ResourceClaim[] | string {
     const found: ResourceClaim[] = []
     for (const podClaim of pod.spec.resourceClaims ?? []) {

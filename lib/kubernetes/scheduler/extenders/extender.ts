@@ -1,8 +1,8 @@
 // An extender is code outside the scheduler's thread that influences pod placement. It is either an HTTP extender or a
 // user's plugin.
 //
-// The scheduler works on other pods while it waits for a response. If an extender throws, hangs or is unreachable, only
-// the current attempt to schedule this pod fails.
+// The scheduler works on other pods while it waits for a response. If an extender throws, hangs or is unreachable, at
+// most the current attempt to schedule the pod fails.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { NodeInfo } from '../framework/node-info.js'

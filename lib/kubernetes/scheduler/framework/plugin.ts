@@ -39,7 +39,10 @@ export interface NodeScorer {
 
 export interface Plugin {
   readonly name: string
-  /** Return true to hold back a pod that waits for something else. It is not tried and gets no status (upstream's PreEnqueue). */
+  /**
+   * Returns true to keep a pod out of scheduling until an object that it needs exists. The pod's status is not updated
+   * meanwhile (upstream's PreEnqueue).
+   */
   readonly holds?: (pod: PodInfo, cluster: Cluster) => boolean
   readonly filter?: (pod: PodInfo, cluster: Cluster) => FilterStart | undefined
   readonly score?: (pod: PodInfo, cluster: Cluster, nodes: readonly NodeInfo[]) => NodeScorer | undefined
@@ -73,7 +76,7 @@ export type ClusterEvent =
   // `wasNominated` means that the node had only reserved capacity for the pod.
   | { readonly type: 'podGone'; readonly pod: PodInfo; readonly wasNominated?: true }
   | { readonly type: 'namespaceUpdated'; readonly name: string }
-  // `claim` is the key of the changed claim. It is absent if a volume or class changed.
+  // `claim` is the key of the changed claim. It is absent for any other storage change, such as that of a volume or class.
   | { readonly type: 'storageUpdated'; readonly claim?: string }
   | { readonly type: 'devicesUpdated' }
 

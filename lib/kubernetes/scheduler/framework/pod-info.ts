@@ -1,5 +1,5 @@
-// A `PodInfo` holds everything that the scheduler's plugins read from a pod. It is computed once, when the scheduler
-// first sees the pod.
+// A `PodInfo` holds a pod and the values that the scheduler's plugins derive from it. It is computed whenever the pod
+// is added or updated.
 
 import type { Pod, PodAffinityTerm, Toleration, TopologySpreadConstraint } from '../../kinds/index.js'
 import {

@@ -1,5 +1,5 @@
 // Sends requests to the extenders one pod at a time, as upstream does, because an extender's response may depend on
-// where the previous pod was placed. Pods that need no extender do not wait for this queue.
+// where the previous pod was placed. Pods that need no extender wait only while this queue is full.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { ClientContext } from '../../client/index.js'

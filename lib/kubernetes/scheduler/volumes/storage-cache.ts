@@ -87,7 +87,10 @@ export class StorageCache {
     return { bind, provision }
   }
 
-  /** For each class: the bytes requested, and the capacity of the chosen volumes or else of the space for new ones. */
+  /**
+   * Returns the requested bytes and the capacity for each StorageClass. The capacity is that of the chosen volumes or,
+   * if none was chosen, the free space for new ones.
+   */
   utilization(claims: PodClaims, node: NodeFacts): (readonly [requested: number, capacity: number])[] {
     const choice = this.choose(claims, node)
     if (typeof choice === 'string') return []

@@ -1,9 +1,8 @@
 // A journal mark is a small file that records how far a journal has been synced. It is stored outside the journal's
 // folder, so that it survives the loss of that folder.
 //
-// The mark is written after each sync. It is therefore never ahead of the durable data, and stays accurate however the
-// process ends. The mark itself is not synced, because that would double the cost of a save, so it may be behind after
-// a power loss.
+// The mark is written after each sync, so it is never ahead of the durable data, however the process ends. The mark
+// itself is not synced, because that would double the cost of a save, so it may be behind after a power loss.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'

@@ -4,7 +4,10 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 
-/** Gives the owner full access to every directory of a tree, and skips links. It uses paths, so no real container may be writing there. */
+/**
+ * Gives the owner full access to every directory of a tree, and skips symbolic links. It resolves each path more than
+ * once, so call it only while no real container can change the tree.
+ */
 export function unlockDirectories(top: string): void {
   const stats = fs.lstatSync(top, { throwIfNoEntry: false })
   if (stats?.isDirectory() !== true) return

@@ -1,8 +1,8 @@
-// The scratch folder in the data directory holds files that ports need only while the cluster runs, such as the mounts
-// of modules.
+// The scratch folder in the data directory holds files that I/O ports need only while the cluster runs, such as the
+// mounts of modules.
 //
-// The system's temporary directory is not used, because other users share it. Threads are terminated without a chance
-// to clean up, so the process that owns the data directory removes the folder at startup and at shutdown.
+// The operating system's temporary directory is not used, because other users share it. Threads are terminated without
+// a chance to clean up, so the process that owns the data directory removes the folder at startup and at shutdown.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'

@@ -1,8 +1,8 @@
 // Applies link faults to the envelopes that one thread sends between machines.
 //
-// The guarantees are the same as in the simulator (lib/runtime/sim/link.ts). Supervision messages are never lost,
-// duplicated or reordered, and never overtake other messages. They wait for a cut to heal, except that an actor's death
-// is reported after `failureDetectionMs` even across a cut.
+// As in the simulator (lib/runtime/sim/link.ts), supervision messages are not lost, duplicated or reordered, and never
+// overtake other messages. Up to `heldMax` of them wait for a cut to heal, except that an actor's death is reported
+// after `failureDetectionMs` even across a cut.
 
 import {
   downNotice,

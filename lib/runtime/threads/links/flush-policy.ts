@@ -1,5 +1,5 @@
-// Decides whether a thread is busy enough to send its messages in larger batches. Each batch wakes its receiver, and
-// makes a store sync three disks.
+// Decides whether a thread is busy enough to send its messages in larger batches. Each batch wakes its receiver, and a
+// batch of writes makes every store member sync its disk.
 //
 // A thread that handles its input quickly sends immediately, so that the receiver can work in parallel. A thread that
 // takes longer buffers its outgoing messages until the end of the event loop iteration.

@@ -11,7 +11,10 @@ import type { MessagePort } from 'node:worker_threads'
 import type { Envelope } from '../../actor/index.js'
 import { Codec, type EncodedBatch } from './codec.js'
 
-/** With unlimited batches, sender and receiver never work in parallel. In measurements, 16 achieved that at the lowest cost. */
+/**
+ * Batches are kept small so that the sender and receiver can work in parallel. In measurements, 16 envelopes achieved
+ * that at the lowest cost.
+ */
 const envelopesPerBatch = 16
 /** The number of envelopes that a thread buffers before sending while it is behind (see `flush-policy.ts`). */
 const bufferedEnvelopesMax = 128

@@ -1,4 +1,4 @@
-// Represents the faults of all links between machines, in the form that is passed to threads and ports.
+// Represents the faults of all links between machines, in the form that is passed to threads and their I/O ports.
 
 import type { LinkCondition } from '../../actor/index.js'
 
@@ -6,7 +6,7 @@ import type { LinkCondition } from '../../actor/index.js'
 export interface NetworkFaults {
   readonly cut: readonly string[]
   readonly slowMs: Readonly<Record<string, number>>
-  /** Random faults that affect individual messages. */
+  /** The remaining conditions of each link, such as jitter, loss, duplication and reordering. */
   readonly noise?: Readonly<Record<string, Omit<LinkCondition, 'cut' | 'delayMs'>>>
 }
 

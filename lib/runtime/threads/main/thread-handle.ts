@@ -237,7 +237,7 @@ function drainAndClosePort(port: MessagePort): void {
   port.close()
 }
 
-/** Stops the children in other threads of `parents`, which are actors that have exited in the thread `except`. */
+/** Stops the children of `parents` that run in threads other than `except`. The parents have exited in that thread. */
 export function stopChildren(threads: readonly ThreadHandle[], parents: ReadonlySet<string>, except: ThreadHandle): void {
   for (const handle of threads.filter(other => other !== except)) {
     for (const [address, { parent }] of handle.actors) {

@@ -115,7 +115,7 @@ export class ThreadRegistry {
     this.#startCounts.set(address, (this.#startCounts.get(address) ?? 0) + 1)
   }
 
-  /** Returns false if the actor now runs in another thread. */
+  /** Returns false if the actor is not registered in this thread, for example because it has restarted in another. */
   forget(handle: ThreadHandle, address: string): boolean {
     this.#placements = undefined
     const hosted = handle.actors.get(address)

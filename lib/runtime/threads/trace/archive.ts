@@ -149,8 +149,8 @@ export class TraceArchive {
 
   #compact(old: TraceRecord): void {
     const key = old.what === 'actor' ? old.address : old.what
-    // Keep the record of a dead actor only if it had its own thread, so that it is still shown as down. There is no
-    // limit to the number of other actors.
+    // Keep the record of a dead actor only if it had its own thread, so that it is still shown as down. The records of
+    // other dead actors would pile up without limit.
     if (old.what === 'actor' && old.state === 'down' && old.thread !== old.address) this.#compactedStates.delete(key)
     else this.#compactedStates.set(key, old)
   }

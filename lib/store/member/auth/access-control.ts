@@ -1,9 +1,9 @@
 // Identifies callers, and checks their permissions for requests that do not go through the log. Commands are checked
 // when they are applied (lib/store/mvcc/authorization.ts).
 //
-// While auth is enabled, every external request is checked against this member's users and roles. A linearizable read
-// is checked after it is confirmed, and a lease renewal by the confirmed leader. Other requests are checked on arrival,
-// as in etcd. A request without credentials comes from one of kabuki's own actors, and is never checked.
+// While auth is enabled, external requests are checked against this member's users and roles. A linearizable read is
+// checked after it is confirmed, and a lease renewal by the confirmed leader. Other requests are checked on arrival, as
+// in etcd. A request without a `caller` field comes from one of kabuki's own actors, and is never checked.
 
 import type { Rejection } from '../../../runtime/actor/index.js'
 import { anonymous, type Caller } from '../../auth/index.js'

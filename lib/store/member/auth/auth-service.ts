@@ -51,7 +51,7 @@ export class AuthService {
     return access.check(ctx, caller, need) ?? { revision: stateMachine.mvcc.revision }
   }
 
-  /** Users may read their own record and their own roles. Root may read everything. */
+  /** Any caller may read the auth status. Users may read their own record and their own roles. Root may read everything. */
   #checkQuery(ctx: ReadonlyContext, query: StoreAuthQuery & WithStoreCaller): Rejection | undefined {
     const { auth } = this.#deps.stateMachine.mvcc
     if (query.type === 'status' || query.caller === undefined || !auth.isEnabled) return undefined

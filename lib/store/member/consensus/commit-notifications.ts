@@ -49,7 +49,10 @@ export class CommitNotifications {
     return true
   }
 
-  /** Adds a follower's notification to a batch that contains a read index, because its read waits for the commit. */
+  /**
+   * Adds a follower's held notification to a batch that contains a read index, because the follower cannot serve the
+   * read until it knows that this index is committed.
+   */
   attachToReadResponse(batch: Message[]): void {
     const to = batch.find(message => message.type === 'readIndexResponse')?.to
     const held = to === undefined ? undefined : this.#held.get(to)

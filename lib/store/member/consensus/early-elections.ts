@@ -67,8 +67,8 @@ export class Elections {
   }
 
   /**
-   * A death notice does not say which incarnation died, and the next one may lead already. So we ask before ending its
-   * lease.
+   * A death notice does not say which incarnation died, and the next incarnation may lead already. So we ask whether
+   * the peer still leads before we end the leader's lease.
    */
   *#scheduleCampaignIfGone(ctx: MemberContext, leader: string): Flow<void> {
     const { raft } = this.#deps

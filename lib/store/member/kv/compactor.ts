@@ -17,10 +17,7 @@ interface Dependencies {
 /** Above this many revisions, the leader compacts without waiting for the interval. */
 const historyRevisionsMax = 60_000
 const historyRevisionsRetained = 20_000
-/**
- * Above this size, the history is compacted to a quarter of it. A few hundred large values could otherwise fill the
- * heap.
- */
+/** Above this size, the history is compacted to a quarter of this size. A few hundred large values could otherwise fill the heap. */
 const historyBytesMaxDefault = 256 << 20
 /** With a small quota, the history is limited to an eighth of the quota, but not to less than this. */
 const historyBytesMin = 16 << 20

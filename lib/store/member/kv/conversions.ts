@@ -137,7 +137,7 @@ export function validateTxn(txn: Txn, bytesMax: number): Rejection | undefined {
   return bytesOfTxn(txn) > bytesMax ? reject('request too large', 'etcdserver: request is too large') : undefined
 }
 
-/** The size of the keys and values before packing. */
+/** Returns the size of the transaction's keys and of the values that it puts, before packing. */
 function bytesOfTxn({ compares, success, failure }: Txn): number {
   let bytes = 0
   for (const { key } of compares) bytes += key.length

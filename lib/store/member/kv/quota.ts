@@ -30,7 +30,7 @@ interface Dependencies {
 /** etcd has the same default. */
 export const quotaBytesDefault = 2 * 2 ** 30
 const reserveBytes = 32 << 20
-/** The most that one write may take from the reserve. It is enough for a status or a Node. */
+/** The most that one write may take from the reserve beyond the quota. It is enough for a status update or a Node. */
 const reservedWriteBytesMax = 8 << 10
 
 export class Quota {

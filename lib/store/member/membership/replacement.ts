@@ -39,7 +39,10 @@ export interface ReplacementPlan {
 
 /** etcd recommends no more than seven members. */
 export const replacedMax = 7
-/** A learner may lack at most this many entries, because nothing can be committed until the new voters have them. */
+/**
+ * A learner is promoted only if it lacks at most this many entries, because later commits may have to wait until the
+ * new voters have caught up.
+ */
 const lagEntriesMax = 1000
 
 const isReady = (view: LeaderView, address: string): boolean =>

@@ -35,7 +35,7 @@ export function checkAdd(self: string, raft: RaftView, address: string, isLearne
   if (membership.removed.includes(address)) return reject('member exists', 'an address that was removed is never used again')
   if (isLearner && membership.learners.length >= learnersMax) return reject('too many learners', etcdErrors.tooMany)
   const { voters, started, healthy } = classifyVoters(self, raft)
-  // As in etcd, a store with one member may always grow to two.
+  // As in etcd, a store with one voter may always grow to two.
   const mayVote = voters.length === 1 || started.length >= majority(voters.length + 1)
   if (!isLearner && !mayVote) return reject('not enough started members', etcdErrors.notEnough)
   if (healthy.length < voters.length) return reject('unhealthy', etcdErrors.unhealthy)

@@ -23,7 +23,7 @@ export interface StoppedDisk {
 }
 
 export interface StoppedStore {
-  /** The latest state that can be read, if any can. */
+  /** The latest state that can be read, or undefined if no state is readable. */
   readonly content: SnapshotContent | undefined
   /** The reason why `content` may lack acknowledged writes. This is absent if it has them all. */
   readonly loss?: string

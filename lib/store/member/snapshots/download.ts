@@ -16,7 +16,7 @@ export interface DownloadFailure {
   /** The snapshot's log index. */
   readonly index: number
   readonly detail: string
-  /** Whether the other member has no snapshot at that index or later. */
+  /** Whether the other member reported that it does not have the requested snapshot. */
   readonly isMissing?: boolean
 }
 

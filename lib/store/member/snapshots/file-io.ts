@@ -98,8 +98,8 @@ export function* loadSnapshot(
 }
 
 /**
- * Regroups the pieces into chunks of about `fileChunkBytes`. Large pieces are not copied, which would create megabytes
- * of garbage.
+ * Regroups the pieces into chunks of about `fileChunkBytes`. Large pieces are not copied, because that would create
+ * megabytes of garbage.
  */
 function* toChunks(pieces: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {
   let buffered: Uint8Array[] = []

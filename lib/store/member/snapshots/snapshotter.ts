@@ -35,9 +35,7 @@ const writeRetryMs = 1000
 const pollMs = 10
 /** An old snapshot file is retained for this long after a chunk of it was requested. */
 const retentionMs = 15_000
-/**
- * The number of files that are retained for downloads. A client whose file is deleted starts again with a newer one.
- */
+/** The maximum number of files that are retained for downloads. A client whose file is deleted starts again with a newer one. */
 const retainedFilesMax = 3
 
 /** `entries` and `logBytes` measure the log that was applied since the last snapshot. */

@@ -4,7 +4,7 @@
 // A controller creates a pod only after it has observed all its earlier creations, so live pods never exceed the
 // highest requested count, however stale its cache is. The check allows for two exceptions: creations with an unknown
 // outcome, and pods of an earlier owner with the same name, which the controller may mistake for the ones that it
-// expects.
+// expects. The check ends at the controller's first restart.
 
 import type { DaemonSet, Job, Pod, ReplicaSet } from '../../../kubernetes/kinds/index.js'
 import { type ApiObject, controllerOf } from '../../../kubernetes/object/index.js'

@@ -106,7 +106,7 @@ t.test('a scoped quota counts only the pods in its scopes', async t => {
   t.strictSame(await used(), { pods: '0' }, 'a pod that leaves the scope releases its usage')
 })
 
-t.test('a claim counts towards its current attributes class until the class has changed', async t => {
+t.test('a claim counts towards the quota of its current VolumeAttributesClass, even if its spec requests another class', async t => {
   const classScope = (name: string): object => ({
     scopeSelector: { matchExpressions: [{ scopeName: 'VolumeAttributesClass', operator: 'In', values: [name] }] }
   })

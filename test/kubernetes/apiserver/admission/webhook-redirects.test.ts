@@ -102,7 +102,7 @@ t.test('a webhook in a pod cannot redirect the server to a host program', async 
   )
 })
 
-t.test('credentials are only sent after a redirect to the same host', async t => {
+t.test('a redirect keeps the credentials only if it leads to the same host', async t => {
   ;[responses, requests] = [[redirectTo('/review/'), redirectTo('//other/')], []]
   const { body } = await cluster.post('/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token: 'a' } })
   t.equal(body.status.user.username, 'bob')

@@ -186,7 +186,7 @@ t.test('the server authenticates OIDC tokens, webhook tokens and proxy headers o
   t.match(
     reviews,
     [{ kind: 'TokenReview', apiVersion: 'authentication.k8s.io/v1', spec: { audiences: [/./] } }],
-    'the webhook is called only once for the same token'
+    'the webhook receives a TokenReview that lists the audiences'
   )
 
   const asAnn = { 'x-remote-user': 'ann', 'x-remote-group': 'dev', 'x-remote-extra-acme.com%2Fproject': 'p' }

@@ -244,7 +244,7 @@ t.test('the server generates OpenAPI documents for a new kind, so that kubectl c
   t.not(
     (await cluster.get('/openapi/v3')).body.paths['apis/example.com/v1'].serverRelativeURL,
     url,
-    'a new edition of the kind changes the URL of its document'
+    'changing the schema of a kind changes the URL of its OpenAPI document'
   )
   t.equal((await cluster.get(url)).status, 301)
   kinds.remove([widget])

@@ -211,7 +211,7 @@ t.test('each version applies its own schema, and validation ratcheting allows un
     )
 })
 
-t.test('a CRD with conflicting names is served once the first CRD is deleted, which waits for the finalizers of its objects', async t => {
+t.test('the deletion of a CRD waits for the finalizers of its objects, and then frees its names for a conflicting CRD', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   const statuses = ({ body }) => body.status.conditions.map(({ type, status, reason }) => `${type} ${status} ${reason}`)

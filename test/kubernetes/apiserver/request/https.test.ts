@@ -273,7 +273,7 @@ t.test('a Deployment whose pods would violate PodSecurity is created with a warn
   t.equal(created.headers.warning, '299 - "would violate PodSecurity \\"baseline:latest\\": host namespaces (hostPID=true)"')
 })
 
-t.test('an unknown field causes a warning unless fieldValidation is Ignore', async t => {
+t.test('an unknown field causes a warning by default, and no warning with fieldValidation=Ignore', async t => {
   const body = JSON.stringify({ metadata: { name: 'warned' }, foo: 1 })
   const warned = await request(admin, { method: 'POST', path: configMaps, body })
   t.equal(warned.status, 201)

@@ -431,7 +431,7 @@ t.test('each component has its identity and permissions before any role is store
   }
 })
 
-t.test('a webhook is verified against the CA that fits its caBundle and target', async t => {
+t.test('the CAs that verify a webhook depend on its caBundle and on whether it is a Service or a URL', async t => {
   const kubeletClient = { certPem: '', keyPem: '', caPem: 'kubelets' }
   const authoritiesTried = (caPem: string | undefined, service: object | undefined, failure?: string): string => {
     const authorities: string[] = []

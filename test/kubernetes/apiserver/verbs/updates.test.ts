@@ -45,5 +45,5 @@ t.test('an object with gated fields can still be labelled after the feature gate
     t.strictSame([status, body.metadata.generation, body.spec], [200, 1, stored.spec], path)
   }
   const { status, body } = await gatedCluster.request({ method: 'POST', path: pods, body: pod('later', gatedSpec) }, undefined, 1)
-  t.strictSame([status, body.spec.hostnameOverride], [201, undefined], 'the gated fields are dropped from a new pod')
+  t.strictSame([status, body.spec.hostnameOverride], [201, undefined], 'the gated field hostnameOverride is dropped from a new pod')
 })

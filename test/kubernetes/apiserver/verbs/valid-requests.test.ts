@@ -359,7 +359,7 @@ t.test('lists support selectors, pagination and resource versions', async t => {
   t.strictSame(names(await cluster.get(path)), ['m1', 'm5', 'm9'])
 })
 
-t.test('deletecollection deletes the objects that a list with the same options returns', async t => {
+t.test('deletecollection honors selectors, pagination, resource versions and preconditions', async t => {
   const path = '/api/v1/namespaces/kube-public/configmaps'
   const names = ({ body }: TestResponse): string[] => body.items.map((item: { metadata: { name: string } }) => item.metadata.name)
   for (let index = 0; index < 9; index++) await cluster.post(path, { metadata: { name: `c${index}`, labels: { odd: String(index % 2) } } })

@@ -117,7 +117,7 @@ t.test('an owner reference must match the kind, apiVersion, name and namespace a
   )
 })
 
-t.test('a fetched owner stays in the graph only as long as its deletion cannot have been missed', async t => {
+t.test('a fetched owner is dropped from the graph whenever the collector could have missed its deletion', async t => {
   const child = objectOwnedBy('child', [{ uid: 'owner' }])
   const graphOf = (first: ApiObject): { graph: OwnerGraph; family: OwnerRecord } => {
     const graph = new OwnerGraph()

@@ -59,7 +59,7 @@ t.test('selecting from thousands of surplus pods gives the same result as a full
   t.equal(names(podsToRemove(replicaSet(2990), pods, [], nowMs)), names(sorted.slice(0, 10)))
 })
 
-t.test('a ReplicaSet creates at most 500 pods at a time, in slow-start batches', async t => {
+t.test('a ReplicaSet creates at most 500 pods per sync, in slow-start batches', async t => {
   t.strictSame([podsToCreate(replicaSet(5), 1), podsToRemove(replicaSet(5), [pod('a')], [], nowMs)], [4, []])
   t.equal(podsToCreate(replicaSet(1), 2), 0)
   t.equal(podsToCreate(replicaSet(2000), 0), 500)

@@ -359,7 +359,7 @@ t.test('a CSI volume is attached to the nodes that need it, and detached when th
   }
 })
 
-t.test('a volume is provisioned only where its driver reports enough capacity', async t => {
+t.test('a driver that tracks capacity provisions a volume only where it reports enough capacity', async t => {
   const { storage } = clusterOf([])
   const { capacities } = storage
   const delayedBindingClass = storageClass('WaitForFirstConsumer')

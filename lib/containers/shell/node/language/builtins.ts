@@ -1,5 +1,5 @@
-// The table of all builtins, which are the commands that the shell runs itself because they change its state. This file
-// also implements the control-flow builtins.
+// The table of all builtins, which are the commands that the shell runs in its own process, mostly because they need
+// its state. This file also implements the control-flow builtins.
 
 import { kill } from '../programs/processes.js'
 import { test } from '../programs/test-and-expr.js'

@@ -49,7 +49,10 @@ export function defineFunction(shell: Interpreter, definition: FunctionDefinitio
   shell.functions.set(name, { ...definition, isExported: previous?.isExported === true })
 }
 
-/** Runs a test and returns its exit code. An error in the expression fails the test but does not abort the script. */
+/**
+ * Runs a test and returns its exit code. An error such as division by zero only fails the test. Errors that always
+ * abort a script, such as an unset variable under `set -u`, are rethrown.
+ */
 export async function testExitCode(shell: Interpreter, test: () => Promise<boolean>): Promise<number> {
   try {
     return (await test()) ? 0 : 1

@@ -156,7 +156,7 @@ export class Interpreter {
     return exitTrap === undefined ? this.status : exitCodeOf(() => this.runTrap(exitTrap).then(() => this.status))
   }
 
-  /** Prints an error in the script and returns the exit code for it. Other kinds of error are rethrown. */
+  /** Prints an error that the script caused, and returns the exit code for it. Other kinds of error are rethrown. */
   async reportError(error: unknown): Promise<number> {
     if (!(error instanceof ScriptSyntaxError || error instanceof ScriptError || error instanceof ProgramError)) throw error
     if (error instanceof ScriptSyntaxError) this.line = error.line
@@ -267,7 +267,7 @@ export class Interpreter {
     return this.status
   }
 
-  /** If a command has failed, runs the ERR trap and applies `set -e`. */
+  /** If a command has failed outside a condition, runs the ERR trap and applies `set -e`. */
   async checkStatus(code: number): Promise<number> {
     if (code === 0 || this.conditionDepth > 0) return code
     const errTrap = this.traps.get('ERR')

@@ -1,4 +1,4 @@
-// Implements trap, wait, jobs and disown. There is no `fg` or `bg`, because a simulated process cannot be stopped.
+// Implements trap, wait, jobs and disown. There is no `fg` or `bg`, because a script cannot suspend a simulated process.
 
 import { joinLines, shellQuote } from '../system/byte-strings.js'
 import { ProgramError, unsupported } from '../system/errors.js'

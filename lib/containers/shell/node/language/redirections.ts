@@ -14,7 +14,7 @@ const fdMax = 1023
 
 /**
  * Runs `work` with the redirections applied, and undoes them unless they are permanent. If a redirection fails, `work`
- * is not run and the exit code is 1.
+ * is not run and the `failed` callback gives the exit code, which is 1 by default.
  */
 export async function withRedirections(
   shell: Interpreter,

@@ -28,7 +28,7 @@ const createShellProgram =
     shell.name = process.argv[0] ?? 'sh'
     initVariables(shell)
     const main = (body: () => Promise<number>): Promise<number> => shell.main(body).finally(() => drainSubstitutions(shell))
-    // There are no profiles to read.
+    // Skip the options about startup files, because this shell reads none.
     const start = args.findIndex(arg => !['--login', '--noprofile', '--norc'].includes(arg))
     const { operands, letters } = applyOptions(shell, start < 0 ? [] : args.slice(start), 'cisl')
     const [first, ...rest] = operands

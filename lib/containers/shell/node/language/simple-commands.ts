@@ -132,7 +132,8 @@ export async function execProgram(
 
 export function environmentOf({ variables, functions }: Interpreter): Map<string, string> {
   const env = variables.exported()
-  // Container runtimes add HOME last. Upstream's tests rely on the last line of `env` not being one of the pod's variables.
+  // Move HOME to the end, where container runtimes add it. Upstream's tests rely on the last line of `env` not being
+  // one of the pod's variables.
   const home = env.get('HOME')
   if (env.delete('HOME')) env.set('HOME', home ?? '')
   for (const { name, source, isExported } of functions.values()) if (isExported) env.set(`BASH_FUNC_${name}%%`, `() ${source}`)

@@ -73,8 +73,9 @@ export class Variables {
   }
 
   /**
-   * Returns a variable, and creates it without a value if necessary. `scopeKind` selects the scope that already has it,
-   * or the function's, the innermost or the global scope.
+   * Returns a variable, and creates it without a value if necessary. `found` selects the scope that already has the
+   * variable, `function` the current function's scope, and `newest` the innermost scope. The global scope is the
+   * fallback.
    */
   declare(name: string, scopeKind: 'found' | 'function' | 'newest' | 'global' = 'found'): Variable {
     const scopes = this.#scopes

@@ -70,7 +70,10 @@ export abstract class WordParser {
     }
   }
 
-  /** Parses an unquoted word, up to a character in `terminators`. Such characters are ignored inside the brackets given by `pair`. */
+  /**
+   * Parses a word, including its quoted parts, up to an unquoted character in `terminators`. Such characters do not end
+   * the word inside the brackets given by `pair`.
+   */
   protected word(terminators = wordTerminators, pair = ''): WordPart[] {
     const parts: WordPart[] = []
     for (let openPairs = 0; this.at < this.text.length; ) {
@@ -111,7 +114,10 @@ export abstract class WordParser {
     return parts.length > 0 ? parts : [{ kind: 'text', text: '', isQuoted: true }]
   }
 
-  /** Parses text in which only `$`, backquotes and a backslash before a character in `escapable` are special. */
+  /**
+   * Parses text as if it were in double quotes. `$` and backquotes start expansions, and a backslash escapes only a
+   * newline or a character in `escapable`.
+   */
   #quoted(terminators: string, escapable: string, pair = ''): WordPart[] {
     const parts: WordPart[] = []
     for (let openPairs = 0; this.at < this.text.length; ) {

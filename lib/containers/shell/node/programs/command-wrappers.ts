@@ -1,5 +1,5 @@
 // Programs that run other programs: env, timeout, xargs, flock, nohup, chroot, nsenter and busybox. This file also has
-// sleep and which.
+// `printenv`, `sleep` and `which`.
 //
 // After chroot or nsenter, the programs, /dev and the network are still those of the simulated shell, regardless of
 // what the new root contains.
@@ -16,7 +16,7 @@ import { parseSendableSignal } from '../system/signals.js'
 import { ConditionVariable, nullStream, type Stream, unlessAborted } from '../system/streams.js'
 
 const capSysAdmin = 21 // The bit number of CAP_SYS_ADMIN.
-const commandBytesMax = 128 << 10 // The maximum size of the arguments that xargs passes to one command.
+const commandBytesMax = 128 << 10 // xargs starts a command as soon as the collected arguments reach this size.
 
 const env: Program = async (process, args) => {
   const options = parseOptions(args[0] === '-' ? ['-i', ...args.slice(1)] : args, '+ i|ignore-environment u|unset= 0|null')
@@ -112,7 +112,7 @@ function splitXargsLine(line: string, isWholeLine: boolean): string[] {
   )
 }
 
-/** The lock holders of each inode, and whether each holds it exclusively. All containers of a node share these locks. */
+/** The lock holders of each inode, and whether each holds it exclusively. All containers on this thread share these locks. */
 const locks = new Map<number, Map<Stream, boolean>>()
 const unlocked = new ConditionVariable()
 

@@ -59,7 +59,7 @@ async function saveFile(process: Process, editor: ViEditor, path: string, text: 
   }
 }
 
-/** The accepted options are ignored, because this pager always behaves as if they were set. */
+/** Implements `less` and `more`. The options -S, -R, -r, -F and -X are accepted but have no effect. */
 const less: Program = async (process, args) => {
   const { operands } = parseOptions(args, 'S R r F X')
   const terminal = terminalOf(process)

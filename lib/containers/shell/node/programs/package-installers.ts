@@ -1,10 +1,10 @@
-// Simulates package managers such as apt-get, apk and yum. Nothing is downloaded. A package counts as installed if the
-// shell has its commands. For any other package, the error explains how to give an image its own program.
+// Simulates package managers such as apt-get, apk and yum. Nothing is downloaded. The packages in `availablePackages`
+// count as installed. For any other package, the error explains how to give an image its own program.
 
 import type { Program } from '../system/process.js'
 import { bufferedProgram, type ProgramOutput } from './buffered-programs.js'
 
-/** The distribution packages whose commands this shell provides. */
+/** The distribution packages that count as already installed. This shell provides the commands of most of them. */
 const availablePackages: ReadonlySet<string> = new Set(
   (
     'curl wget bind-tools bind-utils bind9-host bind9-dnsutils dnsutils bash coreutils findutils grep sed gawk mawk tar gzip diffutils file tree jq less ' +

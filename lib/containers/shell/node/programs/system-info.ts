@@ -65,7 +65,7 @@ const uname: Program = (process, args) => {
   return process.print(`${selected.join(' ') || fields.s}\n`)
 }
 
-/** Prints the memory of the container's node, as its kubelet reports it. */
+/** Prints fixed memory figures. The total is `memoryKibi`, and actual usage is not measured. */
 const free: Program = (process, args) => {
   const unit = parseOptions(args, 'b k m g h').last('b', 'k', 'm', 'g', 'h') ?? 'k'
   const size = (kibi: number): string =>

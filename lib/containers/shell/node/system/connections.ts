@@ -1,5 +1,5 @@
-// Network access for the shell's programs. They use the cluster's sockets, with the pod's address as the source. The
-// port's owner resolves DNS names.
+// Network access for the shell's programs. They use the cluster's sockets, with the pod's address as the source. DNS
+// queries go to the actor that started the shell run.
 
 import * as net from 'node:net'
 import { type DnsQuestion, type DnsResponse, namesToTry, readResolvConf } from '../../../../io/dns/index.js'

@@ -1,7 +1,7 @@
 // Tracks the processes of one container, and limits their combined CPU time and memory.
 //
-// No script can block the other containers on the thread. A container runs for at most a quarter of the time and has a
-// bounded number of processes. A script is killed when it exceeds the memory limit.
+// The limits keep a script from blocking the other containers on the thread. A busy container is throttled to about a
+// quarter of the time, and the number of its processes is bounded. A script is killed when it exceeds the memory limit.
 
 import type { Network } from '../../../../io/network/index.js'
 import type { ProgramInvocation, ShellRun } from '../../index.js'
@@ -92,7 +92,7 @@ export class ProcessTable {
     return this.#lastPid
   }
 
-  /** When the first process ends, the kernel kills all others. */
+  /** Unregisters a process. If it is the container's first process, all others are killed, as in a Linux PID namespace. */
   remove({ pid }: Process): void {
     this.#processes.delete(pid)
     if (pid === this.firstPid) for (const other of this.all()) other.kill('KILL')

@@ -1,8 +1,8 @@
 // A simulated process in a container, with its file descriptors, working directory, environment, signal handlers and
 // exit status.
 //
-// To other processes, a process that receives a fatal signal has exited immediately. Its next read, write or wait
-// throws `ProcessKilled`, so it has no further effects.
+// A fatal signal marks the process as exited immediately. Its code keeps running until its next read, write or wait,
+// which throws `ProcessKilled`, so it has no further effects.
 
 import { setMaxListeners } from 'node:events'
 import type { FileStat, FileView } from '../../../filesystem/index.js'

@@ -30,7 +30,7 @@ export interface LaneOptions {
   /** The actors that always get their own lane, even if they are idle. */
   readonly pinned: readonly string[]
   readonly matches: (message: MessageRecord) => boolean
-  /** Whether a text or actor filter is active. Actors without matching messages then get no lane. */
+  /** Whether a text or actor filter is active. An actor that died or was paused then gets no lane for that reason alone. */
   readonly isFiltered: boolean
   /** The playback speed. At 0, updates are not throttled, because no further frame may follow. */
   readonly speed: number
@@ -48,7 +48,10 @@ export class LaneSelector {
     this.#history = history
   }
 
-  /** Recomputes the lanes. This happens immediately if the options change, and at most once per `refreshMs` during playback. */
+  /**
+   * Recomputes the lanes. During playback this happens at most once per `refreshMs`, unless the height, the chain, the
+   * filter or the pinned actors have changed.
+   */
   update(options: LaneOptions, nowMs: number): void {
     const { height, chain, pinned, matches, speed, span } = options
     const inputs = [height, chain?.selected.id, chain?.messages.length, matches, ...pinned]

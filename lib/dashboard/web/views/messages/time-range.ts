@@ -9,7 +9,10 @@ const margin = 0.05
 
 const clampSpan = (us: number): number => Math.max(spanUsMin, Math.min(spanUsMax, us))
 
-/** Returns the visible range. It ends at the displayed time and does not start before the recording. */
+/**
+ * Returns the visible range, which ends at the displayed time. It starts before the recording only if it would
+ * otherwise be shorter than `spanUsMin`.
+ */
 export function visibleSpan(dashboard: DashboardState): TimeSpan {
   const toUs = dashboard.displayedUs.value
   return { fromUs: Math.max(Math.min(dashboard.history.sinceUs, toUs - spanUsMin), toUs - dashboard.spanUs.value), toUs }

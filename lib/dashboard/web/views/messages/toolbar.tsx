@@ -32,7 +32,10 @@ const topicNames: Readonly<Record<MessageTopic, string>> = {
 interface Props {
   readonly dashboard: DashboardState
   readonly filterState: MessageFilterState
-  /** The current filter if no message in the visible range matches it, and otherwise undefined. */
+  /**
+   * The current filter, if it selects by text, actor or machine and matches no message in the visible range. Otherwise
+   * it is undefined.
+   */
   readonly unmatchedFilter: MessageFilter | undefined
 }
 

@@ -17,7 +17,7 @@ export function Campaigns({ dashboard }: { readonly dashboard: DashboardState })
   const newest = campaigns.at(-1)
   if (newest === undefined) return <p class="soft">No election was recorded before this time.</p>
   const displayed = campaigns.filter(campaign => !isFirstAttemptInProgress(campaign)).slice(-displayedMax)
-  // If there were several candidates, show the winner first.
+  // Unless an election is in progress, show the last successful campaign first.
   const first =
     newest.outcome === 'open'
       ? displayed.find(campaign => campaign === newest)

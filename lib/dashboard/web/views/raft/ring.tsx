@@ -9,7 +9,7 @@ import { interpolate, layOutMembers, type Point, pathBetween, type RingLayout, t
 interface RingProps {
   readonly ring: RingModel
   readonly us: number
-  /** The members to highlight because the current caption mentions them. `message` does the same for a message. */
+  /** The members to highlight because the current caption mentions them. `message` is the ID of the message to highlight. */
   readonly highlighted: readonly string[]
   readonly message: number | undefined
   /** This is undefined if the source does not allow the user to interfere with elections. */

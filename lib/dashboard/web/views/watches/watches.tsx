@@ -1,4 +1,5 @@
-// The Watches view: lists the watchers of each resource, starting with those that are behind. System kinds are folded.
+// The Watches view: lists the watchers of each resource, starting with those that are behind. Resources that only
+// Kubernetes itself uses are collapsed.
 
 import { useSignal } from '@preact/signals'
 import { formatCount } from '../../../../runtime/std/index.js'

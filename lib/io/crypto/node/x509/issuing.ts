@@ -50,7 +50,10 @@ export function issueCertificate(spec: IssueCertificateRequest, done: (error: Er
   withKey(spec.key, key => buildCertificate(spec, key), done)
 }
 
-/** Generates a key in libuv's thread pool, passes it to `use`, and calls `done` once with the result. */
+/**
+ * Parses `keyPem` if it is set, and otherwise generates a key in libuv's thread pool. Passes the key to `use`, and
+ * calls `done` once with the result.
+ */
 export function withKey<T>(
   { algorithm, sizeBits, keyPem }: KeySpec,
   use: (key: KeyObject) => T,

@@ -42,7 +42,7 @@ export interface Http2Host {
   onExchangeStarted(exchange: Http2Exchange): void
 }
 
-// client-go opens all its watches on one connection.
+// The stream limit is high because client-go opens all its watches on one connection.
 const streamsMax = 4096
 const streamWindowBytes = 2 * largeBodyBytes // As in kube-apiserver, the window is large enough for nearly all bodies.
 const connectionWindowBytes = 1 << 24

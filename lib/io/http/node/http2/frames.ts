@@ -63,7 +63,7 @@ export function frameHead(length: number, type: number, flag: number, id: number
   return head
 }
 
-/** Encodes a frame whose payload is one number, which is WINDOW_UPDATE or RST_STREAM. */
+/** Encodes a WINDOW_UPDATE or RST_STREAM frame, whose payload is a single number. */
 export function uint32Frame(type: number, id: number, value: number): Buffer {
   const frame = frameHead(4, type, 0, id, 4)
   frame.writeUInt32BE(value, frameHeadBytes)

@@ -9,7 +9,7 @@ import { type BodyBytes, socketWriteBytesMax } from '../chunked-bytes.js'
 const joinedBytesMax = 1 << 16
 /** The limit on buffered output. Further data waits in its stream. */
 const queuedBytesMax = 1 << 22
-/** Limit on buffered replies to frames, for a client that does not read them. */
+/** The connection is closed if more than this is buffered, which happens if a client never reads the replies to its frames. */
 const unreadBytesMax = 1 << 24
 
 /** The memory overhead per chunk. A million ping acknowledgements have few bytes but use a lot of memory. */

@@ -1,5 +1,5 @@
-// Wraps a connection so that data only passes during the turns of a port. The port of a paused actor takes no turns, so
-// the connection stalls with the actor, even if the rest of the thread keeps running.
+// Wraps a connection so that data only passes during the turns of the HTTP port actor. That actor takes no turns while
+// its owner is paused, so the connection stalls with the owner, even if the rest of the thread keeps running.
 
 import { Duplex } from 'node:stream'
 

@@ -128,7 +128,7 @@ function deltaOf(context: PluginContext, quota: ResourceQuota, { call, object, o
 
 // The functions below enforce the limits.
 
-/** Only creations and spec changes can be rejected, never status updates or deletions. */
+/** A quota can only reject creations, pod resizes, and updates of other objects. It never rejects status updates or deletions. */
 function isEnforced({ operation, call }: Admission): boolean {
   const { resource, subresource } = call.target
   return operation === 'CREATE' || (operation === 'UPDATE' && subresource === (resource === 'pods' ? 'resize' : ''))

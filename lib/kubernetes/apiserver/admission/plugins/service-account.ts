@@ -80,7 +80,7 @@ const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount'
 const volumePrefix = 'kube-api-access-'
 
 /**
- * Mounts the token in every container that has no mount at that path. An existing volume with the token volume's name
+ * Mounts the token in every container that has no mount at `mountPath`. An existing volume with the token volume's name
  * prefix is reused unchanged.
  */
 function mountToken(spec: Pod['spec'], random: () => number): void {

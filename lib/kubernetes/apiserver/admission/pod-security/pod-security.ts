@@ -115,7 +115,10 @@ const formatViolations = (found: readonly PodSecurityViolation[]): string =>
 
 const podsCheckedMax = 3_000
 
-/** Validates the namespace's labels. If enforcement becomes stricter, warns about existing pods that would no longer be admitted. */
+/**
+ * Validates the namespace's labels. If the enforced level becomes stricter or its version changes, warns about existing
+ * pods that would no longer be admitted.
+ */
 function checkNamespace(reader: CacheReader, { call, old }: Admission, namespace: ApiObject): void {
   const policy = policyOf(namespace.metadata.labels)
   const oldPolicy = old === undefined ? undefined : policyOf(old.metadata.labels)

@@ -16,7 +16,10 @@ export interface NamespacePolicy {
   readonly enforce: PodSecurityStandard
   readonly audit: PodSecurityStandard
   readonly warn: PodSecurityStandard
-  /** Errors in the labels. The policy still applies, in its strictest interpretation. */
+  /**
+   * Errors in the labels. The policy still applies. An invalid level counts as `restricted` for enforce and as
+   * `privileged` for warn and audit, and an invalid version counts as `latest`.
+   */
   readonly labelErrors: readonly FieldError[]
 }
 

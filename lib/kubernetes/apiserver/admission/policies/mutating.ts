@@ -1,6 +1,6 @@
 // The MutatingAdmissionPolicy plugin mutates objects before validation with the expressions of bound policies
-// (apiserver, policy/mutating/dispatcher.go). If an object changes, all plugins run a second time, along with the
-// policies that request reinvocation.
+// (apiserver, policy/mutating/dispatcher.go). If an object changes, all mutating plugins run a second time. In that
+// round, only the policies that request reinvocation are applied.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import type { AdmissionVariables } from '../../../cel/index.js'

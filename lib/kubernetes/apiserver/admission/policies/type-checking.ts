@@ -59,7 +59,7 @@ const typeOf = ({ schemas }: PluginContext, { schema, openApi, schemaName }: Kin
   return openApiSchema && typeOfSchema(openApiSchema as RuleSchema)
 }
 
-/** Returns the kinds that the policy's rules list without wildcards. */
+/** Returns the kinds that the policy's rules list without wildcards, up to `kindsMax`. */
 function kindsOf({ catalogue }: PluginContext, { matchConstraints }: ValidatingAdmissionPolicy['spec']): readonly Kind[] {
   const found = new Set<Kind>()
   for (const { apiGroups = [], apiVersions = [], resources = [] } of matchConstraints?.resourceRules ?? []) {

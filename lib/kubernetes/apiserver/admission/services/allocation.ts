@@ -1,4 +1,5 @@
-// Allocates the cluster IPs and node ports of a Service. Upstream does this in the Service registry, after admission.
+// Allocates the cluster IPs and node ports of a Service. Upstream does this in the Service registry, after mutating
+// admission.
 //
 // An allocated address is an IPAddress object, which is created and deleted in the same transaction as the Service. A
 // port is allocated as long as a Service lists it. So two apiservers cannot allocate the same value, and a crash leaks

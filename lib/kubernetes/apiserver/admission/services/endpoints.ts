@@ -1,6 +1,6 @@
 // The ServiceEndpoints plugin deletes a Service's Endpoints with it, even if they were created manually, so that a new
 // Service of the same name never routes to the old addresses. Upstream's API server does the same
-// (pkg/registry/core/service/storage, afterDelete), but leaves it to the controller since 1.37.
+// (pkg/registry/core/service/storage, afterDelete). From version 1.37 on, both leave this to the controller.
 
 import { endpointsKind } from '../../../kinds/index.js'
 import { keyOf } from '../../resources/catalogue.js'

@@ -129,8 +129,8 @@ function* boundObjectsExist(reader: CacheReader, { namespace, serviceaccount: ac
 }
 
 /**
- * Finds an object that has not been deleted. On a miss, it waits for the cache to catch up and tries again, because the
- * object may have just been created.
+ * Finds an object, unless its deletion timestamp passed more than `leewaySeconds` ago or its UID differs. On a miss, it
+ * waits for the cache to catch up and tries again, because the object may have just been created.
  */
 export function* findLiveEntry(
   reader: CacheReader,

@@ -231,7 +231,7 @@ export const clusterRoleRules: RulesByRole = {
 
 const leaderElectionRules = ['leases', 'leasecandidates'].map(resource => rule('read create update', 'coordination.k8s.io', resource))
 
-/** Namespaced roles, keyed like `kube-system/token-cleaner`. */
+/** Namespaced roles, keyed by `NAMESPACE/NAME`. */
 export const namespacedRoleRules: RulesByRole = {
   'kube-system/extension-apiserver-authentication-reader': [rule('read', 'core', 'configmaps', 'extension-apiserver-authentication')],
   'kube-system/system:controller:bootstrap-signer': [rule('read', 'core', 'secrets')],

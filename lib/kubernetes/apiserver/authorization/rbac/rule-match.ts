@@ -24,7 +24,7 @@ export const allowsPath = ({ verbs = none, nonResourceURLs = none }: ReadonlyRul
 export const coversUrl = (url: string, path: string): boolean =>
   url === path || (url.endsWith('*') && path.startsWith(url.replace(/(?<!\*)\*+$/, '')))
 
-/** Returns the permissions in `rules` that `owned` does not grant, as rules with one verb and one resource each. */
+/** Returns the permissions in `rules` that `owned` does not grant, as rules with one verb and one resource or URL each. */
 export function findUncoveredRules(owned: readonly PolicyRule[], rules: readonly PolicyRule[]): PolicyRule[] {
   return rules.flatMap(breakDownRule).filter(part => !owned.some(rule => covers(rule, part)))
 }

@@ -1,8 +1,8 @@
 // Encrypts objects as they are written to the store and decrypts them as they are read (apiserver, pkg/storage/value).
 // The rest of the server, including the watch cache, sees plaintext.
 //
-// An object that cannot be decrypted is never treated as missing. Every request for it fails with an error, and its
-// stored value is left unchanged.
+// An object that cannot be decrypted is never treated as missing. Every request for it except an unsafe delete fails
+// with an error, and leaves its stored value unchanged.
 
 import { type Cipher, cryptoPort } from '../../../../io/crypto/index.js'
 import { ask, type Flow, sleep } from '../../../../runtime/actor/index.js'
@@ -271,7 +271,7 @@ export class EncryptionTransformer {
     const { cipher, secret } = first
     const pieces = encryptedValues.map(({ kv, bytes }) => ({ bytes, context: kv.key }))
     let decryption = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'unseal', { cipher, secret, pieces })
-    // Retry other errors, because an overloaded crypto thread does not mean that the key is wrong.
+    // Retry every error except `invalid`, because an overloaded crypto thread does not mean that the key is wrong.
     while (!decryption.ok && decryption.error.code !== 'invalid') {
       yield* sleep('real', retryMs)
       decryption = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'unseal', { cipher, secret, pieces })

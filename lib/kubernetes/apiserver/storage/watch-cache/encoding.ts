@@ -19,7 +19,7 @@ export function encodeForStorage(prefix: Uint8Array, object: ApiObject, maps: Ma
   return writer.take()
 }
 
-/** Returns undefined until the schemas are loaded. */
+/** Returns the index of the kind's fields that are maps, or undefined until the schemas are loaded. */
 export function mapsOfKind(schemas: Schemas, { schema, schemaName }: Kind): MapIndex | undefined {
   if (schema === undefined) return mapsOf(schemas, schemaName)
   const metadata = mapsOf(schemas, 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta')

@@ -32,7 +32,10 @@ const watchWindow = 1024
 export const freshTimeoutMs = 3_000
 /** How long a consistent read waits for the store. This is etcd's own limit of 5 s plus two election timeouts. */
 const storeTimeoutMs = 7_000
-/** How long a consistent read waits for an external etcd. Like upstream, it waits through an election or a slow disk. */
+/**
+ * How long a consistent read waits for a store with a single endpoint, such as an external etcd. Like upstream, it
+ * waits through an election or a slow disk.
+ */
 const slowStoreTimeoutMs = 30_000
 
 export const readTimeoutMsOf = ({ hasSingleEndpoint }: StoreClient): number => (hasSingleEndpoint ? slowStoreTimeoutMs : storeTimeoutMs)
@@ -46,7 +49,10 @@ export interface ReflectorCallbacks {
   onChanged(changes: ReadonlyMap<Cacher, readonly CacheEvent[]>): void
   /** Reports how many bytes the initial load has read so far. It is not called if the load has only one page. */
   onLoadProgress?(bytes: number): void
-  /** Called when the cache has been loaded. If `isReload` is true, events may have been missed, so open watches must end. */
+  /**
+   * Called when the cache has been loaded, or when the store is found to have been restored from a backup. If
+   * `isReload` is true, events may have been missed, so open watches must end.
+   */
   onLoaded(isReload: boolean): void
 }
 
@@ -198,7 +204,8 @@ export class CacheReflector {
         if (batch.kind === 'items') {
           this.#apply(yield* this.#store.decryptBatches(batch.items))
           if (this.#store.current === store) continue
-          source.close() // Reopen the watch on the leader, which reports changes first.
+          // The store client has switched members, usually to the leader, which reports changes first. Reopen the watch there.
+          source.close()
           break
         }
         if (batch.kind === 'idle') {

@@ -263,7 +263,8 @@ export class WatchCache {
       if (existing?.format.kind === stored) continue
       const cacher = new Cacher(stored, new EntryFormat(stored, this.#schemas))
       cacher.reset(this.revision)
-      // The kind's version or schema has changed. Its objects are loaded into the new cacher, and its watches must restart.
+      // If a cacher already exists, the kind's version or schema has changed. Its objects are loaded into the new
+      // cacher, and its watches must restart.
       for (const entry of existing?.entries ?? []) cacher.load(entry)
       for (const [key, object] of this.#unclaimed) {
         if (!key.startsWith(cacher.prefix)) continue

@@ -95,7 +95,7 @@ function* remove({ context, plural, query, incoming, target }: KabukiApiCall, na
     .items?.[0] as KabukiObject
 }
 
-/** Ignores NotFound, because a fault that a command created disappears as soon as it ends. */
+/** Ignores NotFound, because a fault that a CLI command created disappears as soon as the fault ends. */
 function* removeIfExists(call: KabukiApiCall, name: string): Flow<void> {
   try {
     yield* remove(call, name)

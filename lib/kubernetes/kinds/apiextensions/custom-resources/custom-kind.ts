@@ -130,7 +130,10 @@ function buildKind(
   return { kind: customKind, schema }
 }
 
-/** Unlike with built-in kinds, a status update of a custom resource cannot change any metadata. */
+/**
+ * Unlike with most built-in kinds, a status update of a custom resource cannot change labels or annotations. All
+ * metadata except `resourceVersion` and `managedFields` is restored from `old`.
+ */
 function prepareCustomStatusUpdate(object: CustomObject, old: CustomObject): void {
   const { status, metadata } = object
   const { resourceVersion, managedFields } = metadata
@@ -152,7 +155,10 @@ function selectableFieldsOf({ selectableFields = [] }: CrdVersion): Pick<Kind, '
   }
 }
 
-/** The warning recommends the newest served version that is not deprecated (upstream's `defaultDeprecationWarning`). */
+/**
+ * The warning recommends the highest-priority version that is served and not deprecated, if that ranks above `version`
+ * (upstream's `defaultDeprecationWarning`).
+ */
 function deprecationOf({ spec: { group, names, versions = [] } }: CustomResourceDefinition, version: string): string {
   const newer = versions.filter(
     candidate => candidate.served === true && candidate.deprecated !== true && compareVersionPriority(candidate.name, version) > 0
@@ -198,7 +204,10 @@ function tableColumnsOf(printerColumns: readonly CrdColumn[]): Pick<Kind, 'colum
   }
 }
 
-/** As in upstream's table convertor, the cell is empty if the value does not have the column's type. */
+/**
+ * As in upstream's table convertor, a string column shows a value of any type. In other columns, the cell is empty if
+ * the value has the wrong type.
+ */
 function cellOf(type: TableColumn['type'], value: Json | undefined, nowMs: number): string | number | boolean | null {
   if (value === undefined || value === null) return null
   switch (type) {

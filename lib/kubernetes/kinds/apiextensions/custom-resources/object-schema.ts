@@ -1,5 +1,5 @@
-// Compiles a CRD's schema into the internal form that the server uses for all purposes. It has no descriptions, and
-// server-side apply reads it just like the schemas of built-in kinds.
+// Compiles a CRD's schema into the internal form that the server uses for pruning, defaulting and validation. It has no
+// descriptions, and server-side apply reads it just like the schemas of built-in kinds.
 
 import type { Schema } from '../../../object/index.js'
 import { itemSchemaOf, type JsonSchema, mapValueSchemaOf } from '../json-schema.js'
@@ -20,7 +20,10 @@ export interface ObjectSchema extends Schema {
   readonly hasIdentities?: true
   /** This schema or a nested one is an embedded object. */
   readonly hasEmbedded?: true
-  /** For a root or embedded object: the CRD's constraints on names. The rest of the metadata follows the standard schema. */
+  /**
+   * The CRD's own constraints on the metadata of a root or embedded object, such as on its name. They apply in addition
+   * to the standard metadata schema.
+   */
   readonly ofMetadata?: ObjectSchema
   /** The constraints on the value itself, other than its type and the schemas of its children. */
   readonly rules?: ValueConstraints
@@ -69,7 +72,10 @@ const metaProperties = { apiVersion: stringSchema, kind: stringSchema, metadata:
 /** The schema for `additionalProperties: true`. */
 const anyValueSchema: ObjectSchema = { nullable: true }
 
-/** Builds the root schema. apiVersion, kind and metadata are standard, whatever the CRD says about them. */
+/**
+ * Builds the root schema. `apiVersion`, `kind` and `metadata` get their standard schemas, and the CRD's constraints on
+ * the metadata are kept in `ofMetadata`.
+ */
 export function compileRootSchema(schema: JsonSchema | undefined): ObjectSchema {
   const root = compileSchema(schema ?? { type: 'object', 'x-kubernetes-preserve-unknown-fields': true })
   return {

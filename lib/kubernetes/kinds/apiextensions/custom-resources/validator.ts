@@ -68,7 +68,7 @@ export class CustomResourceValidator {
     return this.#appendCelErrors(errors, object, undefined)
   }
 
-  /** Values that the update did not change are not validated against the schema again (validation ratcheting). */
+  /** Schema violations in values that the update did not change are ignored (validation ratcheting). */
   validateUpdate(object: ApiObject, old: ApiObject): readonly FieldError[] {
     const { schema } = this
     const errors = [

@@ -5,7 +5,10 @@ import type { WarningCollector } from '../../warnings.js'
 import type { Container, ContainerPort, PodSpec } from '../pod-spec.js'
 
 const { quote } = field
-/** The number of earlier ports that each port is compared with. A response could not carry more warnings anyway. */
+/**
+ * Each port is compared with at most this many earlier ports of the same number and protocol. A response could not
+ * carry more warnings anyway.
+ */
 const comparedPortsMax = 32
 
 interface PortLocation {

@@ -278,7 +278,7 @@ export class CsiDrivers implements PluginHandler {
     try {
       if (entry.target !== '') {
         yield* this.#call(entry.driver, csiMethods.unpublish, { volumeId: entry.handle, targetPath: entry.target })
-        // This removes empty parents up to the pod's directory.
+        // Empty parent directories are removed too: up to the pod's directory, or up to the volume's directory for a block device.
         yield* this.#removeFolders(entry.target, entry.target.startsWith(this.#devicesDirectory) ? 2 : 5)
       }
       const isShared = (yield* this.#loadRecords()).some(other => other !== entry && other.staging === entry.staging)

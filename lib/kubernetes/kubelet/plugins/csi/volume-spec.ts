@@ -108,7 +108,7 @@ export function podInfoAttributes({ metadata, spec }: Pod, { isPersistent }: Csi
   return Object.fromEntries(Object.entries(all).map(([key, value]) => [`csi.storage.k8s.io/${key}`, value]))
 }
 
-/** Returns whether the kubelet, and not the driver, must apply the pod's `fsGroup` to the volume's files. */
+/** Returns whether the kubelet must apply the pod's `fsGroup` to the volume's files. */
 export function shouldApplyFsGroup(spec: CsiVolumeSpec, csiDriver: CSIDriver | undefined, supported: ReadonlySet<number>): boolean {
   const policy = csiDriver?.spec.fsGroupPolicy ?? 'ReadWriteOnceWithFSType'
   if (spec.isBlock || supported.has(nodeCapabilities.mountGroup) || policy === 'None' || spec.isReadOnly) return false

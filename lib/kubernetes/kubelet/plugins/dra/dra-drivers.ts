@@ -1,8 +1,8 @@
 // Calls DRA drivers on the host to prepare devices (upstream's cm/dra). Any call may be repeated, so drivers must be
 // idempotent.
 //
-// A pod's containers start only after every driver of its claims has prepared them. The claims are unprepared after the
-// pod has terminated.
+// A pod's containers start only after every driver of its claims has prepared its devices. A claim is unprepared after
+// the last pod on this node that uses it has terminated.
 
 import type { TextFilesProtocol } from '../../../../io/text-files/index.js'
 import { ask, type Flow, type FlowHandle, type Ref, sleep } from '../../../../runtime/actor/index.js'

@@ -1,4 +1,5 @@
-// The real implementation of the router port, on node:http and node:https. See lib/kubernetes/network/ingress-router/protocol.ts.
+// The real implementation of the Ingress router's I/O port, on node:http and node:https. See
+// lib/kubernetes/network/ingress-router/protocol.ts.
 
 import { createHash } from 'node:crypto'
 import * as http from 'node:http'

@@ -211,7 +211,7 @@ async function makeNode(process: Process, name: string, letter: keyof typeof nod
   if (mode !== undefined) await process.fs.chmod(process.path(name), applyMode(mode, 0o666, false, process.umask))
 }
 
-/** Creates a device file that is not backed by any device. */
+/** Creates a named pipe, or a device file that is not backed by any device. */
 const mknod: Program = (process, args) => {
   const options = parseOptions(args, 'm|mode=')
   const [name, letter = ''] = options.expectOperands(2, 4)

@@ -1,8 +1,8 @@
-// Implements mount, umount, findmnt, mountpoint and df for the simulated shell. Changing mounts requires the SYS_ADMIN
-// capability.
+// Implements mount, umount, findmnt, mountpoint and df for the simulated shell. Changing mounts requires root and the
+// SYS_ADMIN capability.
 //
-// It supports tmpfs, bind mounts, and filesystems that mkfs has created on a device or a file. Any other filesystem is
-// rejected.
+// `mount` supports tmpfs, ramfs, bind mounts, and filesystems that mkfs has created on a device or a file. Any other
+// filesystem is rejected.
 
 import { FileError, FileTree, filesystemOnDevice, Mount, type MountLocation, volumeBytesMax } from '../../../../filesystem/index.js'
 import { unsupported } from '../../system/errors.js'

@@ -13,7 +13,7 @@ export interface WalkEntry {
 export interface WalkVisitor {
   /** Which symlinks to follow: all, only the starting path (`named`), or none. */
   readonly followLinks?: 'all' | 'named' | 'none'
-  /** Called before a directory's contents are visited. Returning false skips them. */
+  /** Called for every entry. For a directory, it is called before the contents are visited, and returning false skips them. */
   before?(entry: WalkEntry): Promise<boolean | void>
   after?(entry: WalkEntry): Promise<unknown>
 }

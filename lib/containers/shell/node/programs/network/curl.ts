@@ -28,8 +28,8 @@ const optionSpec =
 
 const timeoutDefaultMs = 300_000
 /**
- * Behind a Service, a slow connection cannot be distinguished from a slow response. `--connect-timeout` therefore
- * limits the whole request, but to no less than this.
+ * Behind a Service, a slow connection cannot be distinguished from a slow response. Without `--max-time`,
+ * `--connect-timeout` therefore limits the whole request, but to no less than this.
  */
 const responseTimeoutMsMin = 15_000
 const delayMsMax = 600_000

@@ -85,7 +85,7 @@ async function requestOnce(process: Process, url: URL, options: HttpClientReques
   const destination = await resolveSocketAddress(process, options.hostOf?.(url.hostname, portOf(url)) ?? url.hostname, portOf(url))
   await options.connecting?.(url, destination)
   const credentials = url.username === '' ? undefined : toByteString(decodeURIComponent(`${url.username}:${url.password}`))
-  // A busy machine can be slow to connect through the proxy, so the limit applies only if packets may be dropped.
+  // A busy machine can be slow to connect through the proxy, so the connect timeout applies only if packets may be dropped.
   const mayDrop = network.routes.hasCuts || network.resolveTarget('TCP', destination, destination.from, machine) === 'dropped'
   const response = await runSocketOperation(
     process,

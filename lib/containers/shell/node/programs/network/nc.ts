@@ -60,7 +60,7 @@ async function handleConnection(
     const child = spawn(process, program, child => {
       for (const fd of [0, 1]) child.setFile(fd, connection)
     })
-    // With `-k` each connection has its own program, and the next one does not wait.
+    // With `-k`, each connection gets its own process, and nc accepts the next connection without waiting for that process to exit.
     if (!options.has('k')) await process.wait(child.exited)
   } finally {
     connection.release()

@@ -62,7 +62,10 @@ function amountOf(options: ParsedOptions): { readonly sign: string; readonly cou
   return { sign, count: parseSize(size), isBytes: unit === 'c' }
 }
 
-/** Returns a function that prints a `==> name <==` header before a file's output, if there are several files. */
+/**
+ * Returns a function that prints a `==> name <==` header before a file's output. Headers are printed for several files
+ * or with `-v`, and never with `-q`.
+ */
 function createHeaderPrinter(process: Process, options: ParsedOptions): (name: string, isNew?: boolean) => Promise<void> {
   let last: string | undefined
   return async (name, isNew = false) => {
@@ -72,7 +75,7 @@ function createHeaderPrinter(process: Process, options: ParsedOptions): (name: s
   }
 }
 
-/** Consumes the first `count` lines or bytes, and leaves the rest in the stream. */
+/** Consumes the first `count` lines or bytes, and writes them to `to` if it is given. The rest stays in the stream. */
 async function takeFirst(process: Process, stream: Stream, count: number, isBytes: boolean, to?: Stream): Promise<void> {
   for (let remaining = count; remaining > 0; ) {
     const chunk = await process.read(stream)

@@ -37,7 +37,7 @@ async function readInput(
 const printableText = (bytes: Buffer): string =>
   [...bytes].map(byte => (byte >= 32 && byte < 127 ? String.fromCharCode(byte) : '.')).join('')
 
-/** Prints the canonical hex and ASCII format with `-C`, and two-byte words otherwise. */
+/** Prints two-byte words by default, the canonical hex and ASCII format with `-C`, or a custom format with `-e`. */
 async function hexdump(process: Process, args: readonly string[]): Promise<void> {
   const options = parseOptions(args, 'C v n= s= e=')
   const { bytes } = await readInput(process, options, 's', 'n')
