@@ -18,7 +18,7 @@ import { integerBelow, type Random, seededRandom } from '../../lib/runtime/std/i
 import type { StoreCompare, StoreKeyValue, StoreOp, StoreTxn } from '../../lib/store/storage/index.js'
 import { skipUnlessLong } from '../long.js'
 
-const bytes = (serialize: string): Uint8Array => new TextEncoder().encode(serialize)
+const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const lost = { ok: false, error: { code: 'timeout', definite: false, detail: '' } } as const
 
 /** Whether some assignment of indeterminate writes to the unclaimed revisions explains all responses and watch events. */

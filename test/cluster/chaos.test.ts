@@ -32,7 +32,7 @@ function fakeCluster(nodes: number) {
       const timeout = setTimeout(() => reject(new Error('no fault ended')), 30_000)
       spy.onRelease = () => resolve(clearTimeout(timeout))
     })
-  return { chaos, runtime, machines, seen: spy, timeIsUp: waitForRelease }
+  return { chaos, runtime, machines, seen: spy, waitForRelease }
 }
 
 t.test('killing every node does not scan all components once per node', async t => {
@@ -54,7 +54,7 @@ t.test('a target reflects the actors that started or exited since it was last re
 })
 
 t.test('the timer of a healed kill does not end a later kill with the same ID', async t => {
-  const { chaos, timeIsUp: waitForRelease } = fakeCluster(1)
+  const { chaos, waitForRelease } = fakeCluster(1)
   await chaos.kill('worker-1', { forMs: 50 }, 'mine')
   const released = waitForRelease()
   await Promise.all([chaos.release('mine'), chaos.kill('worker-1', { stayDown: true }, 'mine')])
@@ -63,7 +63,7 @@ t.test('the timer of a healed kill does not end a later kill with the same ID', 
 })
 
 t.test('machines killed under one fault ID each stay down for their own duration', async t => {
-  const { chaos, timeIsUp: waitForRelease } = fakeCluster(2)
+  const { chaos, waitForRelease } = fakeCluster(2)
   t.teardown(() => chaos.stop())
   const released = waitForRelease()
   await Promise.all([chaos.kill('worker-1', { forMs: 1 }, 'mine'), chaos.kill('worker-2', { forMs: 600_000 }, 'mine')])

@@ -21,8 +21,8 @@ const downMs = 1_000
 /** Requests work that only the target of a fault can do, and resolves when the work is done. */
 type Work = (cluster: RunningCluster, name: string) => Promise<unknown>
 
-const applied =
-  (object: (name: string) => object, isDone: (applied: any) => unknown): Work =>
+const applyWork =
+  (object: (name: string) => object, isDone: (current: any) => unknown): Work =>
   async ({ client }, name) => {
     const manifest = object(name) as Parameters<typeof client.create>[0]
     await until(`${name} is done`, () =>
@@ -40,13 +40,13 @@ const deployment = (name: string) => ({
   metadata: { name },
   spec: { replicas: 0, selector: { matchLabels: { name } }, template: { metadata: { labels: { name } }, spec: podSpec } }
 })
-const writeWork = applied(
+const writeWork = applyWork(
   name => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } }),
   () => true
 )
-const rolloutWork = applied(deployment, ({ status }) => status.observedGeneration === 1)
-const schedulingWork = applied(pod({ nodeSelector: { no: 'where' } }), ({ status }) => status.conditions !== undefined)
-const podWorkOn = (nodeName: string): Work => applied(pod({ nodeName }), ({ status }) => status.phase === 'Running')
+const rolloutWork = applyWork(deployment, ({ status }) => status.observedGeneration === 1)
+const schedulingWork = applyWork(pod({ nodeSelector: { no: 'where' } }), ({ status }) => status.conditions !== undefined)
+const podWorkOn = (nodeName: string): Work => applyWork(pod({ nodeName }), ({ status }) => status.phase === 'Running')
 
 type Fault = Omit<ChaosParams, 'targets'>
 const killAndPauseFaults: readonly Fault[] = [
@@ -136,7 +136,7 @@ t.test('a killed controller stays down, and a machine without power does not res
   const container = (await statusOf(cluster)).actors.find(({ actor }) => actor === 'container')?.address as string
   await cluster.chaos.kill('worker-1/kube-proxy', { stayDown: true })
   await cluster.client.apply(pod({ containers: [{ name: 'c', image: 'example.com/none' }] })('broken'))
-  await cluster.client.until(pod({})('broken'), applied => applied?.status?.containerStatuses?.[0].state.waiting?.reason.includes('Image'))
+  await cluster.client.until(pod({})('broken'), current => current?.status?.containerStatuses?.[0].state.waiting?.reason.includes('Image'))
   const { problems } = JSON.parse(
     (await runNode([command, 'status', '-o', 'json', '--data-dir', cluster.dataDir])).stdout
   ) as ClusterStatusReport
@@ -198,17 +198,17 @@ t.test('faults stop machines, threads and controllers, and spare other nodes in 
   for (const [target, faults] of [['worker-9', faultsWithLinkFailures] as const, ['worker-9/kubelet', faultsWithPowerLoss] as const])
     for (const fault of faults)
       await assertFaultBlocksWork(t, cluster, target, podWorkOn('worker-9'), fault, () => podWorkOn('worker-10')(cluster, nextWorkName()))
-  await applied(
+  await applyWork(
     pod({ nodeName: 'worker-5', containers: [{ name: 'c', image: 'busybox', command: ['sleep', '1h'] }] }),
     ({ status }) => status.phase === 'Running'
   )(cluster, 'shell')
   const shell = (await statusOf(cluster)).actors.find(({ pod }) => pod === 'default/shell')?.address as string
   await t.rejects(cluster.chaos.pause(shell), /cannot be paused alone/)
   await cluster.chaos.kill(shell)
-  await cluster.client.until(pod({})('shell'), applied => applied?.status?.containerStatuses?.[0].restartCount === 1)
+  await cluster.client.until(pod({})('shell'), current => current?.status?.containerStatuses?.[0].restartCount === 1)
 
-  const hasDiskPressure = (applied: any): boolean =>
-    applied.status.conditions.some(({ type, status }: any) => type === 'DiskPressure' && status === 'True')
+  const hasDiskPressure = (node: any): boolean =>
+    node.status.conditions.some(({ type, status }: any) => type === 'DiskPressure' && status === 'True')
   for (const name of ['worker-6', 'worker-10']) {
     await cluster.break({ action: 'exhaust', targets: [name, 'disk'] })
     await cluster.client.until({ apiVersion: 'v1', kind: 'Node', metadata: { name } }, hasDiskPressure)

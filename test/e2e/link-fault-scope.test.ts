@@ -102,7 +102,7 @@ async function deploy(cluster: TestCluster, image: string) {
     }
     return (await Promise.all([...new Set(calls.map(call => call.split('>')[0]))].map(failingCallsFrom))).flat().filter(Boolean).sort()
   }
-  return { run, commandFor, failing: findFailingCalls }
+  return { run, commandFor, findFailingCalls }
 }
 
 for (const runtime of ['stand-in', 'runc'].filter(name => name.includes(process.env.ONLY ?? '')))
@@ -111,7 +111,7 @@ for (const runtime of ['stand-in', 'runc'].filter(name => name.includes(process.
     const args = ['--runtime', runtime, '--nodes', '2', '--stores', '1', '--node-grace', '10m', '--allow-host-ports', String(hostPort)]
     const cluster = await TestCluster.up({ args, env: { XDG_CACHE_HOME: folder } })
     t.teardown(() => Promise.all([cluster.end(), registry?.stop()]))
-    const { run, commandFor, failing: findFailingCalls } = await deploy(cluster, registry?.image('busybox') ?? standInImage)
+    const { run, commandFor, findFailingCalls } = await deploy(cluster, registry?.image('busybox') ?? standInImage)
     const chaos = (commandLine: string, ...extraArgs: string[]) => cluster.kabukiOk('chaos', ...commandLine.split(' '), ...extraArgs)
     // Without a delegated cgroup, `kabuki chaos` warns that the fault does not affect traffic sent by hostNetwork pods.
     const missesHostNetwork = (await chaos('slow worker-1 --by 20ms')).includes('hostNetwork')

@@ -285,27 +285,31 @@ class Replay {
     const missing = this.#observedPuts
       .putsOf(revision)
       ?.find(kv => !events.some(event => event.type === 'put' && equalKeyValues(event.kv, kv)))
-    const expected = (): string => `but the history has: ${describeEvents(events)}`
+    const describeExpected = (): string => `but the history has: ${describeEvents(events)}`
     if (missing !== undefined) {
       const source = this.#observedPuts.sourceOf(missing)
       this.#conflictScope = { keys: () => [missing.key], revision }
       return this.#buildViolation(
         revision,
         guarantees.values,
-        () => `${describeOperation(source)}\nhas ${formatBriefly(missing)}\n${expected()}`
+        () => `${describeOperation(source)}\nhas ${formatBriefly(missing)}\n${describeExpected()}`
       )
     }
     for (const key of this.#observedPuts.keysCreatedAt(revision)) {
       if (events.some(({ kv }) => kv.key === key && kv.version === 1)) continue
       this.#conflictScope = { keys: () => [key], revision }
-      return this.#buildViolation(revision, guarantees.values, () => `responses show ${key} created at ${revision}\n${expected()}`)
+      return this.#buildViolation(revision, guarantees.values, () => `responses show ${key} created at ${revision}\n${describeExpected()}`)
     }
     const difference = seen === undefined ? undefined : classifyEventMismatch(seen, events)
     if (seen === undefined || difference === undefined) return undefined
     this.#conflictScope = { keys: () => [...seen, ...events].map(({ kv }) => kv.key), revision }
     // If the events differ entirely, we cannot tell whether the watch or the write is wrong.
     const guarantee = difference === guarantees.watchTrue ? guarantees.values : difference
-    return this.#buildViolation(revision, guarantee, () => `at revision ${revision} was seen: ${describeEvents(seen)}\n${expected()}`)
+    return this.#buildViolation(
+      revision,
+      guarantee,
+      () => `at revision ${revision} was seen: ${describeEvents(seen)}\n${describeExpected()}`
+    )
   }
 
   #reportUnexplained(revision: number): Violation {

@@ -68,9 +68,9 @@ t.test('an invalid experiment is rejected with the line and path of the error', 
 
 t.test('byte order marks, line endings and trailing separators change neither the result nor its line numbers', async t => {
   const text = `question: why\n${step('fault: {action: kill, targets: [store], for: 10s}')}`
-  const summary = experiment => [JSON.stringify(experiment), experiment.lineOf('steps[1].fault')]
+  const summarize = experiment => [JSON.stringify(experiment), experiment.lineOf('steps[1].fault')]
   for (const saved of [`\ufeff${text}`, text.replaceAll('\n', '\r\n'), text.replaceAll('\n', '\r'), `${text}---\n`, text.trimEnd()])
-    t.strictSame(summary(read(saved)), summary(read(text)))
+    t.strictSame(summarize(read(saved)), summarize(read(text)))
   t.equal(read(`---\n# nothing\n---\n${text}`).lineOf('steps[1].fault'), 7)
   t.equal(read('{\n\t"steps": [\n\t\t{"wait": "1s"}\n\t]\n}').lineOf('steps[0].wait'), 3, 'JSON may be indented with tabs')
 })

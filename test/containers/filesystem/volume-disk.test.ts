@@ -180,15 +180,15 @@ t.test('a change is atomic wherever a crash interrupts it', async t => {
 t.test('an append writes only the new bytes, and a volume enforces its size limit', async t => {
   const { files } = await open(folderOf(t), 2 ** 30)
   await files.truncate('/large', 2 ** 30 - 10)
-  let writeLegacyVolume = 0
+  let bytesWritten = 0
   const restore = intercept(t, ['writeSync'], (_, call) => {
     const bytes = call() as number
-    writeLegacyVolume += bytes
+    bytesWritten += bytes
     return bytes
   })
   await files.appendFile('/large', '0123456789')
   restore()
-  t.equal(writeLegacyVolume, 10)
+  t.equal(bytesWritten, 10)
   t.equal(Buffer.from(await files.readAt('/large', 2 ** 30 - 4, 100)).toString(), '6789')
   await t.rejects(files.writeFile('/more', 'x'), { code: 'ENOSPC' })
   await t.rejects(files.readFile('/large'), { code: 'EFBIG' })

@@ -149,8 +149,8 @@ t.test('an unmapped fsGroup is rejected, or ignored if the namespace has one ID'
 
 t.test("a pod's volumes are mounted safely in the kernel and removed afterwards", { skip: containerSkipReason() ?? false }, async t => {
   const fixture = fileURLToPath(new URL('fixture-volumes.js', import.meta.url))
-  const { seen: listOutside, ...rest } = JSON.parse(await runInUserNamespace([process.execPath, fixture, folders(t).volume]))
-  t.match(listOutside, /^node tmpfs\ntmpfs [12]\n$/)
+  const { seen: output, ...rest } = JSON.parse(await runInUserNamespace([process.execPath, fixture, folders(t).volume]))
+  t.match(output, /^node tmpfs\ntmpfs [12]\n$/)
   t.strictSame(rest, {
     raced: 'failed to prepare subPath for volumeMount "0" of container "main": it could not be mounted, or was replaced meanwhile',
     rerouted: rest.raced,

@@ -49,8 +49,8 @@ const port = await PortHarness.start('shell', loadShell, {
     logs[id] = (logs[id] ?? '') + Buffer.from(bytes).toString()
   },
   shellExit: () => undefined,
-  *'test talk'(ctx, _, { client, ...session }: ShellSessionRequest & { client: Client }) {
-    const opened = yield* open(ctx.port({ name: 'shell' }) as Ref<ShellProtocol>, limitMs, 'converse', session)
+  *'test talk'(ctx, _, { client, ...request }: ShellSessionRequest & { client: Client }) {
+    const opened = yield* open(ctx.port({ name: 'shell' }) as Ref<ShellProtocol>, limitMs, 'converse', request)
     if (!opened.ok) {
       client.end = opened.error.code
       return

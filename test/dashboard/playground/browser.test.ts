@@ -165,9 +165,9 @@ t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * tim
     // The URL is updated once a second.
     await page.waitForTimeout(1_500)
     const time = (target: typeof page) => target.locator('output').first().textContent()
-    const machineList = (target: typeof page) => target.getByRole('navigation', { name: 'Machines' }).textContent()
+    const readMachineList = (target: typeof page) => target.getByRole('navigation', { name: 'Machines' }).textContent()
     const story = (target: typeof page) => target.locator('.story li:not(.later)').allTextContents()
-    const [machinesText, expected, { hash }] = [await machineList(page), await story(page), new URL(page.url())]
+    const [machinesText, expected, { hash }] = [await readMachineList(page), await story(page), new URL(page.url())]
 
     const other = await open(t, hash)
     await other.page.waitForFunction(
@@ -176,7 +176,7 @@ t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * tim
     )
     await other.page.waitForTimeout(500)
     t.equal(await time(other.page), await time(page))
-    t.equal(await machineList(other.page), machinesText)
+    t.equal(await readMachineList(other.page), machinesText)
     t.strictSame(await story(other.page), expected)
     t.strictSame(await membersOn(other.page), await membersOn(page))
     t.equal(new URL(other.page.url()).hash, hash)

@@ -243,24 +243,24 @@ t.test('a pod and a host program can use the same port number', { skip: skipOneA
   for (const host of ['0.0.0.0', '::']) {
     const port = await start()
     const pod = { transport: 'TCP', address: '127.77.1.4', port: freePort }
-    const response = async (to: object = pod): Promise<unknown> => {
+    const exchangeWith = async (to: object = pod): Promise<unknown> => {
       const result = await port.ask<Uint8Array>('exchange', { ...to, bytes: new Uint8Array(), timeoutMs: limitMs, bodyBytesMax: 100 })
       return result.ok ? Buffer.from(result.value).toString() : result.error.code
     }
     const before = await startHostProgram(host)
-    t.equal(await response(), 'ECONNREFUSED', `${host}: a host program does not receive connections for a pod that is not listening`)
+    t.equal(await exchangeWith(), 'ECONNREFUSED', `${host}: a host program does not receive connections for a pod that is not listening`)
     const expected = { address: pod.address, port: freePort + portRemapOffset, moved: true }
     t.strictSame(
       await port.askOrThrow('listen', { ...pod, serves: Buffer.from('the pod') }),
       expected,
       `${host}: a pod can listen after the host program`
     )
-    t.equal(await response(), 'the pod')
+    t.equal(await exchangeWith(), 'the pod')
     t.hasStrict(await port.ask('listen', pod), { ok: false, error: { code: 'EADDRINUSE' } }, 'a pod cannot listen twice on one port')
     await new Promise(resolve => before.close(resolve))
     const after = await startHostProgram(host)
-    t.equal(await response(), 'the pod', `${host}: a host program can listen after the pod`)
-    t.equal(await response({ transport: 'TCP', address: '127.0.0.1', port: freePort, allowsHost: true }), 'a program of the host')
+    t.equal(await exchangeWith(), 'the pod', `${host}: a host program can listen after the pod`)
+    t.equal(await exchangeWith({ transport: 'TCP', address: '127.0.0.1', port: freePort, allowsHost: true }), 'a program of the host')
     await new Promise(resolve => after.close(resolve))
     port.kill()
   }

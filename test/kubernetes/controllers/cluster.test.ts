@@ -215,9 +215,12 @@ t.test('a restarted controller manager reacts to objects that were deleted while
     yield* client.delete(resources.clusterRoles, { name: 'more' })
     yield* client.delete(resources.networkPolicies, policy)
   })
-  const updateCount = firewalls.length
+  const firewallCountBefore = firewalls.length
   world.restart(() => true)
-  cluster.until('the aggregated rules and the firewall rules are removed', () => aggregatedRules() === 0 && firewalls.length > updateCount)
+  cluster.until(
+    'the aggregated rules and the firewall rules are removed',
+    () => aggregatedRules() === 0 && firewalls.length > firewallCountBefore
+  )
   t.strictSame(firewalls.at(-1), planNetworkPolicies({ policies: [], pods: [], namespaces: [], services: [], slices: [] }))
 })
 

@@ -54,11 +54,11 @@ function start(kubernetesVersion: KubernetesVersion = '1.37') {
   }
   advance(4000)
   create('deviceClasses', 'gpu', { extendedResourceName: 'example.com/gpu' })
-  return { pass: advance, call, create, get, patch, remove, slice, results, use }
+  return { advance, call, create, get, patch, remove, slice, results, use }
 }
 
 t.test('a device taint blocks claims and evicts a pod when its toleration expires', async t => {
-  const { slice, use, pass: advance, get } = start('1.36')
+  const { slice, use, advance, get } = start('1.36')
   slice('s', { allNodes: true, devices: [{ name: 'a', taints: [{ key: 'hot', effect: 'NoExecute' }] }] })
   t.equal(use('strict'), '')
   t.equal(use('patient', { exactly: gpu({ tolerations: [{ key: 'hot', effect: 'NoExecute', tolerationSeconds: 10 }] }) }), 'a')
@@ -68,7 +68,7 @@ t.test('a device taint blocks claims and evicts a pod when its toleration expire
 })
 
 t.test('a DeviceTaintRule previews its evictions with effect None and performs them with NoExecute', async t => {
-  const { slice, use, pass: advance, get, create, patch, remove, results } = start()
+  const { slice, use, advance, get, create, patch, remove, results } = start()
   slice('s', { allNodes: true, devices: [{ name: 'a' }, { name: 'b' }] })
   t.strictSame([use('one'), use('two')], ['a', 'b'])
   const { timeAdded } = create('deviceTaintRules', 'r', { deviceSelector: { device: 'a' }, taint: { key: 'k', effect: 'None' } }).spec.taint
@@ -86,7 +86,7 @@ t.test('a DeviceTaintRule previews its evictions with effect None and performs t
 })
 
 t.test('partitions share counters across nodes, once their pool is complete', async t => {
-  const { slice, use, get, pass: advance } = start()
+  const { slice, use, get, advance } = start()
   const partition = (name: string, nodeName: string, value: string) => ({
     name,
     nodeName,
@@ -116,7 +116,7 @@ t.test('capacity is rounded up and shared until it is used up', async t => {
   const capacity = { memory: { value: '8Gi', requestPolicy: { default: '2Gi', validRange: { min: '2Gi', step: '2Gi' } } } }
   slice('s', {
     allNodes: true,
-    devices: [0, 0, 1].map((int, keyOf) => ({ name: `d${keyOf}`, allowMultipleAllocations: true, capacity, attributes: { bus: { int } } }))
+    devices: [0, 0, 1].map((int, index) => ({ name: `d${index}`, allowMultipleAllocations: true, capacity, attributes: { bus: { int } } }))
   })
   const requestMemory = (memory: string) => ({ exactly: gpu({ capacity: { requests: { memory } } }) })
   t.strictSame(
@@ -129,7 +129,7 @@ t.test('capacity is rounded up and shared until it is used up', async t => {
 })
 
 t.test('a pod is nominated while its device gets ready, and starts over if that fails', async t => {
-  const { slice, use, get, patch, pass: advance } = start()
+  const { slice, use, get, patch, advance } = start()
   slice('s', {
     allNodes: true,
     devices: [{ name: 'a', bindsToNode: true, bindingConditions: ['Ready'], bindingFailureConditions: ['Broken'] }]
@@ -151,7 +151,7 @@ t.test('a pod is nominated while its device gets ready, and starts over if that 
 })
 
 t.test('an extended resource gets a claim, which a quota counts once', async t => {
-  const { slice, use, get, create, remove, pass: advance, results, call } = start()
+  const { slice, use, get, create, remove, advance, results, call } = start()
   create('resourceQuotas', 'q', { hard: { 'requests.example.com/gpu': '3', 'requests.deviceclass.resource.kubernetes.io/gpu': '9' } })
   advance()
   const used = () => Object.values(get('resourceQuotas', 'q').status.used).join()

@@ -33,7 +33,7 @@ function arbitraryField([, name, type, repeated, inner]: WireField, depth: numbe
         return arbitraryMessage(inner as string, depth - 1)
       case 'bytes': {
         const bytes = fc.uint8Array({ maxLength: 300 })
-        return name === 'key' || name === 'rangeEnd' ? bytes.map(single => Buffer.from(single).toString('latin1')) : bytes
+        return name === 'key' || name === 'rangeEnd' ? bytes.map(value => Buffer.from(value).toString('latin1')) : bytes
       }
       case 'string':
         return fc.string({ unit: 'grapheme', maxLength: 20 })
@@ -108,9 +108,9 @@ t.test('known messages encode to and decode from the expected bytes', async t =>
     [0, 1],
     'a packed repeated field is decoded'
   )
-  const single = Buffer.from('28002801', 'hex')
+  const unpacked = Buffer.from('28002801', 'hex')
   t.strictSame(
-    codec.decode<{ filters: number[] }>('etcdserverpb.WatchCreateRequest', single).filters,
+    codec.decode<{ filters: number[] }>('etcdserverpb.WatchCreateRequest', unpacked).filters,
     [0, 1],
     'an unpacked repeated field is decoded'
   )

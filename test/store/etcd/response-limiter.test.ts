@@ -15,11 +15,11 @@ function setUp() {
       events.push(`make ${id}`)
       return new Uint8Array(mibs * mib)
     })
-  return { outgoing: limiter, admit, answer: respond, did: events, take: () => events.splice(0) }
+  return { limiter, admit, respond, did: events, take: () => events.splice(0) }
 }
 
 t.test('at most 32 requests for many keys run at once, and the others start in order as those complete', async t => {
-  const { outgoing: limiter, admit, answer: respond, take } = setUp()
+  const { limiter, admit, respond, take } = setUp()
   for (let id = 1; id <= 35; id++) admit(id)
   t.equal(take().length, 32)
   t.equal(limiter.waiting, 3)
@@ -36,7 +36,7 @@ t.test('at most 32 requests for many keys run at once, and the others start in o
 })
 
 t.test('large responses are built only while the bytes in flight are below the limit', async t => {
-  const { outgoing: limiter, admit, answer: respond, take } = setUp()
+  const { limiter, admit, respond, take } = setUp()
   for (const id of [1, 2, 3, 4, 5]) admit(id)
   take()
   respond(1, 60)

@@ -29,9 +29,9 @@ t.test('a batch of writes becomes one entry and one save, and is sent to followe
     [`append ${peers[0]}`, 'save'],
     'only the first peer gets the append, because the second has not responded to its probe'
   )
-  const sentCount = harness.effects.length
+  const effectCountBefore = harness.effects.length
   acknowledgeLastAppend(harness)
-  const summaries = harness.summarizeEffects(sentCount)
+  const summaries = harness.summarizeEffects(effectCountBefore)
   t.strictSame(
     summaries.filter(summary => summary.startsWith('answer')),
     ids.map(id => `answer ${id}`)

@@ -129,9 +129,9 @@ t.test('a connect request is admitted before its pod is looked up', async t => {
 })
 
 t.test('built-in plugins validate a pod again after a webhook mutates it', async t => {
-  const created = (name: string, value: unknown) => observe(() => cluster.post(pods, pod('changed')), add(`/spec/${name}`, value))
-  t.match((await created('serviceAccountName', 'none')).body.message, /serviceaccount "none" not found/)
-  t.match((await created('overhead', { cpu: '1' })).body.message, /Overhead set without corresponding RuntimeClass/)
+  const createMutatedPod = (name: string, value: unknown) => observe(() => cluster.post(pods, pod('changed')), add(`/spec/${name}`, value))
+  t.match((await createMutatedPod('serviceAccountName', 'none')).body.message, /serviceaccount "none" not found/)
+  t.match((await createMutatedPod('overhead', { cpu: '1' })).body.message, /Overhead set without corresponding RuntimeClass/)
 })
 
 t.test(

@@ -102,22 +102,22 @@ t.test('a valid token authenticates its user, and any other token gets 401', asy
 
 t.test('a bootstrap token is accepted only if a valid Secret matches it', async t => {
   const secret = '0123456789abcdef'
-  const valid = { 'token-id': 'abcdef', 'token-secret': secret, 'usage-bootstrap-authentication': 'true' }
+  const validData = { 'token-id': 'abcdef', 'token-secret': secret, 'usage-bootstrap-authentication': 'true' }
   const rows: readonly (readonly [what: string, data: object, who: string | number, type?: string])[] = [
-    ['a token with a matching Secret is accepted', valid, 'system:bootstrap:abcdef'],
-    ['a token that expires in the future is accepted', { ...valid, expiration: '2999-01-01T00:00:00Z' }, 'system:bootstrap:abcdef'],
+    ['a token with a matching Secret is accepted', validData, 'system:bootstrap:abcdef'],
+    ['a token that expires in the future is accepted', { ...validData, expiration: '2999-01-01T00:00:00Z' }, 'system:bootstrap:abcdef'],
     [
       'a token with extra bootstrapper groups is accepted',
-      { ...valid, 'auth-extra-groups': 'system:bootstrappers:a,system:bootstrappers:b' },
+      { ...validData, 'auth-extra-groups': 'system:bootstrappers:a,system:bootstrappers:b' },
       'system:bootstrap:abcdef'
     ],
-    ['an expired token is rejected', { ...valid, expiration: '2020-01-01T00:00:00Z' }, 401],
-    ['a token with a malformed expiration time is rejected', { ...valid, expiration: 'soon' }, 401],
-    ['a token with the wrong token-secret is rejected', { ...valid, 'token-secret': 'fedcba9876543210' }, 401],
-    ['a token with the wrong token-id is rejected', { ...valid, 'token-id': 'fedcba' }, 401],
-    ['a token that is not enabled for authentication is rejected', { ...valid, 'usage-bootstrap-authentication': 'false' }, 401],
-    ['a token with groups outside system:bootstrappers is rejected', { ...valid, 'auth-extra-groups': 'system:masters' }, 401],
-    ['a token whose Secret has another type is rejected', valid, 401, 'Opaque']
+    ['an expired token is rejected', { ...validData, expiration: '2020-01-01T00:00:00Z' }, 401],
+    ['a token with a malformed expiration time is rejected', { ...validData, expiration: 'soon' }, 401],
+    ['a token with the wrong token-secret is rejected', { ...validData, 'token-secret': 'fedcba9876543210' }, 401],
+    ['a token with the wrong token-id is rejected', { ...validData, 'token-id': 'fedcba' }, 401],
+    ['a token that is not enabled for authentication is rejected', { ...validData, 'usage-bootstrap-authentication': 'false' }, 401],
+    ['a token with groups outside system:bootstrappers is rejected', { ...validData, 'auth-extra-groups': 'system:masters' }, 401],
+    ['a token whose Secret has another type is rejected', validData, 401, 'Opaque']
   ]
   const secrets = '/api/v1/namespaces/kube-system/secrets'
   for (const [title, stringData, expected, type = 'bootstrap.kubernetes.io/token'] of rows) {
