@@ -21,7 +21,7 @@ t.test('control and bidirectional characters are escaped, and other text is unch
 
 t.test('commands print through the output module, apart from the listed exceptions', async t => {
   // The exceptions write cursor movements, an archive, or a line for their parent process.
-  const allowedWrite = /\\x1b|archiveOf\(/
+  const allowedWrite = /\\x1b|createEnvtestArchive\(/
   const files = readdirSync('bin', { recursive: true, encoding: 'utf8' }).filter(file => file.endsWith('.ts'))
   const directWriters = files.filter(file =>
     readFileSync(`bin/${file}`, 'utf8')
