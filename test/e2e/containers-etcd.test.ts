@@ -12,7 +12,7 @@ import { command, runNode, TestCluster } from './cli-cluster-harness.js'
 import { containerSkipReason } from './containers/host-requirements.js'
 
 t.test(
-  'a client without a timeout hangs in a partition, but not in a cut',
+  'a client without a timeout hangs during the `partition` fault, but not during the `cut` fault',
   { skip: skipUnlessLong || containerSkipReason(), timeout: 600_000 },
   async t => {
     const folder = fs.mkdtempSync(`${tmpdir()}/kabuki-etcd-`)

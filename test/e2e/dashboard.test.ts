@@ -91,7 +91,7 @@ t.test('a dashboard client receives cluster events, and can apply manifests and 
   await waitForRecord('the stream reports the deletion', ({ key, object }) => key === 'configmaps/default/made-here' && object === null)
 })
 
-t.test('each dashboard view in a browser agrees with kubectl and kabuki status', unlessChromium, async t => {
+t.test('each dashboard view in a browser shows data of the running cluster', unlessChromium, async t => {
   await cluster.kubectlOk('create', 'deployment', 'web', '--image=nginx', '--replicas=2')
   await cluster.kubectlOk('rollout', 'status', 'deployment', 'web')
   const { items } = await cluster.get('pods')

@@ -73,7 +73,7 @@ t.test('learning a reference masks random values and excludes outlier runs', asy
   })
 })
 
-t.test('the diverging step is the first step by which no two runs have the same states', async t => {
+t.test('the diverging step is the earliest one after which every run differs from all others', async t => {
   const rows: [name: string, runs: string[], step: string | undefined][] = [
     ['all runs diverge in the create step', ['', 'first', 'ready', 'first ready'], 'create'],
     ['two runs diverge only in the delete step', ['', 'first', 'ready', 'back'], 'delete'],

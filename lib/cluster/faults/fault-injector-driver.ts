@@ -66,7 +66,7 @@ export class FaultDriver {
     })
   }
 
-  /** Resolves the targets of a fault without injecting it. Rejects in the same cases as `inject`. */
+  /** Resolves the targets of a fault without injecting it. Rejects if the fault or its targets are invalid. */
   async aim(value: unknown): Promise<ResolvedFault> {
     await this.#checkKernel(readFault(value))
     return retryUntilLeaderElected(() => this.injector.resolve(value))

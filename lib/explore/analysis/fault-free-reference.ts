@@ -55,7 +55,7 @@ const agreeingRunsMin = 3
 const lenientRunsMin = 6
 const differencesMax = 12
 
-/** Learns the reference from all fault-free runs. Runs that ended early contribute only masks. */
+/** Learns the reference from all fault-free runs. Runs that ended early only help to find the values that vary between runs. */
 export function learnReference(
   runs: readonly RecordedRun[],
   { ignore = [] }: { readonly ignore?: readonly string[] | undefined } = {}

@@ -31,7 +31,8 @@ export function watchHostClients(network: Network): void {
 export function applyFaultsToHostClient({ addresses, routes, services }: Network, socket: net.Socket): void {
   const { remoteAddress, localAddress: address = loopback, localPort: port = 0 } = socket
   if (remoteAddress !== loopback || !isLoopbackPod(addresses, address)) return
-  // A connection from before the first fault may be a proxy's. Blocking it twice does no harm, but delaying it twice would.
+  // A connection from before the first fault may come from one of our proxies, which applies link faults itself.
+  // Blocking it twice does no harm, but delaying it twice would.
   const isFromHost = routes.hasFaults
   const effectiveCondition = (link: LinkCondition): LinkCondition => (isFromHost || dropsAllTraffic(link) ? link : {})
   const reportBypass = (): void => {

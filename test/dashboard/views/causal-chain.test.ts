@@ -106,7 +106,7 @@ t.test('the election after the leader is killed has a pre-vote round and a vote 
   ])
 })
 
-t.test('the leader has the longest log, and a member that is down keeps its last state', async t => {
+t.test('the dashboard infers that the leader has the longest log, and a member that is down keeps its last state', async t => {
   const members = inferMembersAt(history, 6 * second)
   t.equal(members.length, 3)
   const currentLeader = members.find(({ role, state }) => role === 'leader' && state === 'running')

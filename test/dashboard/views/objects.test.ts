@@ -140,7 +140,7 @@ t.test('objects can be grouped by node or kind, and searched', t => {
   t.end()
 })
 
-t.test('cyclic owner references do not break the tree', t => {
+t.test('objects that own each other are left out of the tree, without an endless loop', t => {
   const a = object('Thing', 'a')
   const b = object('Thing', 'b', { owner: a })
   const cyclic = object('Thing', 'a', { owner: b })

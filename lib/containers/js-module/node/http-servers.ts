@@ -1,4 +1,5 @@
-// Implements the `http` function of a user's module. It serves on the pod's address, and reports where the host can reach each port.
+// Implements the `http` function of a user's module. It serves on the pod's address, and reports each port that had to be
+// bound under another number on the host.
 
 import * as http from 'node:http'
 import type * as net from 'node:net'

@@ -45,7 +45,8 @@ export interface FaultImpact {
 
 const momentsMax = 100_000
 const settleUs = 1_500_000
-const writeWaitUs = 10_000_000 // The settling time if the test write fails even though the fault should not affect writes.
+/** A trial write follows each fault. If it fails although the fault should not affect writes, the report waits this long. */
+const writeWaitUs = 10_000_000
 const electionEvents: ReadonlySet<StoryEvent['what']> = new Set(['orphaned', 'leads'])
 const podLossEvents: ReadonlySet<StoryEvent['what']> = new Set(['lacking', 'failing', 'givenUp'])
 const podActors = new Set(['kubelet', 'containers', 'container', 'runc'])

@@ -12,7 +12,7 @@ export interface ListOptions {
   readonly continueToken: string // The continue token, or '' for the first page.
   readonly sendInitialEvents: boolean | undefined
   readonly bookmarks: boolean
-  readonly timeoutSeconds: number // 0 means no timeout.
+  readonly timeoutSeconds: number // 0 means that the client set none, so a watch gets the default timeout.
 }
 
 const exact = 'Exact'

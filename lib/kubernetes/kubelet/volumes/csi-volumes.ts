@@ -40,7 +40,7 @@ export class CsiVolumes {
     return { reason: 'VolumeAttachmentLimitExceeded', message }
   }
 
-  /** Returns undefined if the volume is not a CSI volume. */
+  /** Returns undefined if the volume is not a CSI volume, or if the first attempt to publish it has not ended. */
   stateOf(volume: string): PublishedVolume | undefined {
     return this.#published.get(volume)
   }
