@@ -1,7 +1,7 @@
 // The controller actor runs one built-in controller, which its arguments name. The controller manager spawns one such
 // actor per controller. It watches and writes objects through the API servers.
 //
-// The controllers are in lib/kubernetes/controllers, and their shared handlers are in controller-wakeup-handlers.ts there.
+// The controllers are in lib/kubernetes/controllers, and their shared handlers are in wake-controller-on-messages.ts there.
 
 import { cryptoPort } from '../lib/io/crypto/index.js'
 import type { ApiRef } from '../lib/kubernetes/client/index.js'

@@ -4,7 +4,7 @@
 // If the plugin throws, the request is rejected with the error's message. If it hangs, its thread is terminated, and
 // the supervisor restarts the thread and this actor.
 //
-// The protocol is in lib/kubernetes/scheduler/extenders/user-plugin.ts, and the logic is in plugin-host.ts beside it.
+// The protocol is in lib/kubernetes/scheduler/extenders/call-user-plugin.ts, and the logic is in plugin-host.ts beside it.
 
 import { ApiClient, type ApiRef } from '../lib/kubernetes/client/index.js'
 import {

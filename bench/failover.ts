@@ -7,7 +7,7 @@ import { type Credentials, credentialsOf, HttpLoad } from './http-load.js'
 import { median } from './measurement-rounds.js'
 import { configMap, createNamespace } from './sample-config-maps.js'
 import type { Measurement, Scenario } from './scenario.js'
-import { loadGenerator, startMember, startStore } from './store-runtime.js'
+import { loadGenerator, startMember, startStore } from './start-store-and-load-generator.js'
 
 const rounds = 5
 const settleMs = 1_500 // The time for the killed component to restart and rejoin the cluster.

@@ -9,10 +9,10 @@ import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { Lab, missingProgramsMessage } from '../build/lab/index.js'
-import { measureImitatedNodes, measureSimulatedNodes } from './machines-costs.js'
-import { measureWrites, writeLoads } from './machines-writes.js'
+import { Lab, missingProgramsMessage } from '../build/emulated-machines/index.js'
+import { measureImitatedNodes, measureSimulatedNodes } from './cost-per-node-and-pod.js'
 import type { BenchmarkSettings, Measurement, Scenario } from './scenario.js'
+import { measureWrites, writeLoads } from './writes-on-real-etcd.js'
 
 interface SubBenchmark {
   /** Returns the reason why this part cannot run on this machine, or undefined if it can. */
@@ -62,7 +62,7 @@ function runInLab(part: string): Measurement[] {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-'))
   const file = path.join(directory, 'figures.json')
   try {
-    const program = fileURLToPath(new URL('./machines-lab.js', import.meta.url))
+    const program = fileURLToPath(new URL('./run-on-emulated-machines.js', import.meta.url))
     const { status } = spawnSync(process.execPath, [program, part, file], { stdio: 'inherit' })
     if (status !== 0) throw new Error(`its lab ended with ${status}`)
     return JSON.parse(fs.readFileSync(file, 'utf8'))

@@ -3,8 +3,8 @@
 import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
-import { type Registry, startRegistry } from '../build/images/registry.js'
-import { findProgramFolder } from '../build/lab/index.js'
+import { findProgramFolder } from '../build/emulated-machines/index.js'
+import { type Registry, startRegistry } from '../build/images/local-test-registry.js'
 import { ClusterProcess, kabukiCommand } from './cluster-process.js'
 
 export async function withRuncCluster<R>(

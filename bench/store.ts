@@ -11,8 +11,8 @@ import { GrpcLoad } from './grpc-load.js'
 import { median } from './measurement-rounds.js'
 import { RealEtcd } from './real-etcd.js'
 import type { Measurement, PerformanceTarget, Scenario } from './scenario.js'
+import { loadGenerator, startStore, storeMembers } from './start-store-and-load-generator.js'
 import type { LoadPhase, PhaseRate, WatchRate } from './store-load.js'
-import { loadGenerator, startStore, storeMembers } from './store-runtime.js'
 
 const rounds = 3
 const durationMs = 1500

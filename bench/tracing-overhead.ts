@@ -10,6 +10,7 @@ import { ClusterRuntime } from '../lib/cluster/index.js'
 import { callControl, controlSocketPath } from '../lib/io/control/node/index.js'
 import type { Ref } from '../lib/runtime/actor/index.js'
 import { startCluster } from '../lib/testing/index.js'
+import type { WatcherProtocol } from './actors-for-tracing-overhead.js'
 import type { DriverProtocol } from './cross-thread-actors.js'
 import { credentialsOf, HttpLoad } from './http-load.js'
 import { median } from './measurement-rounds.js'
@@ -17,7 +18,6 @@ import { measurePlaygroundLoad, playgroundTargets } from './playground-page-load
 import { processCpuMs } from './process-usage.js'
 import { configMap, createNamespace } from './sample-config-maps.js'
 import type { Measurement, PerformanceTarget, Scenario } from './scenario.js'
-import type { WatcherProtocol } from './trace-actors.js'
 
 const modes = ['not traced', 'traced', 'watched'] as const
 type TraceMode = (typeof modes)[number]
@@ -109,7 +109,7 @@ const shuffled = <V>(values: readonly V[]): V[] =>
 
 async function startAskContender(mode: TraceMode): Promise<Contender> {
   const runtime = await ClusterRuntime.start({
-    rosterUrl: new URL('./trace-actors.js', import.meta.url).href,
+    rosterUrl: new URL('./actors-for-tracing-overhead.js', import.meta.url).href,
     isTraced: mode !== 'not traced'
   })
   const driver = 'm1/driver' as Ref<DriverProtocol>

@@ -14,8 +14,8 @@ import {
   parseFilePath,
   parseTimeScale
 } from './arguments.js'
-import { define as defineStore } from './commands/store/definition.js'
-import { define as defineUp } from './commands/up/definition.js'
+import { define as defineStore } from './commands/store/command-options.js'
+import { define as defineUp } from './commands/up/command-options.js'
 import { addHelpHint, helpLayout } from './format/help.js'
 import { formatUsageError, handleOutputErrors, printError, writeError } from './output.js'
 
@@ -78,22 +78,22 @@ program
   .action(async (args, options) => (await import('./commands/kubectl.js')).kubectl(args, options))
 
 const node = program.command('node').description('add or remove nodes, or join real machines')
-if (isInvoked('node')) (await import('./commands/node/definition.js')).define(node)
+if (isInvoked('node')) (await import('./commands/node/command-options.js')).define(node)
 
 const image = program.command('image').description('add, load, list and remove container images')
-if (isInvoked('image')) (await import('./commands/image/definition.js')).define(image)
+if (isInvoked('image')) (await import('./commands/image/command-options.js')).define(image)
 
 const controller = program.command('controller').description('add your own controller to the cluster, or remove it')
-if (isInvoked('controller')) (await import('./commands/controller/definition.js')).define(controller)
+if (isInvoked('controller')) (await import('./commands/controller/command-options.js')).define(controller)
 
 defineStore(program.command('store').description('manage the store’s members, and back it up or restore it'))
 
 const member = program.command('member').description('manage kabuki processes that share one cluster on a real etcd')
-if (isInvoked('member')) (await import('./commands/member/definition.js')).define(member)
+if (isInvoked('member')) (await import('./commands/member/command-options.js')).define(member)
 
 program.commandsGroup('Break it:')
 const chaos = program.command('chaos').description('inject and heal faults in components, machines, links or pods')
-if (isInvoked('chaos')) await (await import('./commands/chaos/definition.js')).define(chaos)
+if (isInvoked('chaos')) await (await import('./commands/chaos/command-options.js')).define(chaos)
 
 const clockCommand = program.command('clock').description('advance the cluster’s clock or change its speed')
 clockCommand
@@ -113,7 +113,7 @@ clockCommand
 clockCommand
   .command('go-flag')
   .description('print the flag that makes a Go program or test follow the cluster’s clock: go build "$(npx kabuki clock go-flag)"')
-  .action(async () => (await import('./commands/clock-go-flag.js')).printGoFlag())
+  .action(async () => (await import('./commands/print-go-flag-for-clock.js')).printGoFlag())
 
 program
   .command('trace')
@@ -128,7 +128,7 @@ program
 
 program.commandsGroup('Test your software:')
 const explore = program.command('explore').description('find bugs in an unmodified operator with API faults')
-if (isInvoked('explore')) (await import('./commands/explore/definition.js')).define(explore)
+if (isInvoked('explore')) (await import('./commands/explore/command-options.js')).define(explore)
 
 program
   .command('envtest')
@@ -140,7 +140,7 @@ program
   .action(async options => (await import('./commands/envtest.js')).envtest(options))
 
 const sim = program.command('sim').description('check workloads or your own actors in a deterministic simulation with faults')
-if (isInvoked('sim')) (await import('./commands/sim/definition.js')).define(sim)
+if (isInvoked('sim')) (await import('./commands/sim/command-options.js')).define(sim)
 
 program
   .command('run')

@@ -14,7 +14,7 @@ import { writeLicenses } from './bundles/licenses.js'
 import { addShellLauncher } from './bundles/shell-launcher.js'
 import { warmCaches } from './bundles/warm-code-caches.js'
 import { buildDashboard } from './dashboard/build-dashboard.js'
-import { directImportsPlugin } from './dashboard/direct-imports.js'
+import { directImportsPlugin } from './dashboard/bypass-index-modules.js'
 
 const root = fileURLToPath(new URL('../', import.meta.url))
 const checkout = fileURLToPath(new URL('../../', import.meta.url))

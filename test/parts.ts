@@ -20,7 +20,7 @@ interface Part {
 export const parts: readonly Part[] = [
   { name: 'seeds', files: /^(seed-search|runtime\/sim|store\/raft)\//, concurrency: 2 },
   { name: 'mutation', files: /^mutation\//, concurrency: 1 },
-  { name: 'planted', files: /^e2e\/planted\.test/, concurrency: 1, shares: 4 },
+  { name: 'planted', files: /^e2e\/planted/, concurrency: 1, shares: 4 },
   { name: 'explore-command', files: /^e2e\/explore-command/, concurrency: 1 },
   { name: 'explore', files: /^(e2e|docs)\/explore/, concurrency: 1 },
   { name: 'fault-table', files: /^e2e\/fault-table/, concurrency: 1 },

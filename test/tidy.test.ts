@@ -93,7 +93,7 @@ const rules: readonly Rule[] = [
     name: 'other folders are imported only through their index file',
     check: sources => checkEntryPointImports(sources),
     bad: [
-      ['lib/runtime/actor/cell.ts', "import { Heap } from '../std/heap.js'"],
+      ['lib/runtime/actor/actor-cell.ts', "import { Heap } from '../std/heap.js'"],
       ['bin/up.ts', "import { store } from '../actors/store.js'"]
     ],
     good: [
@@ -119,7 +119,7 @@ const rules: readonly Rule[] = [
     bad: [
       ['lib/store/raft/log.ts', "import BTree from 'sorted-btree'"],
       ['lib/kubernetes/apiserver/http.ts', "import { createServer } from 'node:http'"],
-      ['lib/runtime/actor/cell.ts', "import { x } from 'comlink/inner'"]
+      ['lib/runtime/actor/actor-cell.ts', "import { x } from 'comlink/inner'"]
     ],
     good: ['lib/runtime/threads/links/link.ts', "import { Packr } from 'msgpackr'\nimport { join } from 'node:path'"]
   },

@@ -5,7 +5,7 @@
 
 import * as path from 'node:path'
 import { parse } from 'yaml'
-import { findProgramFolder, Lab, type Machine } from '../../build/lab/index.js'
+import { findProgramFolder, Lab, type Machine } from '../../build/emulated-machines/index.js'
 
 const controlPlanePrograms = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler']
 const podSubnet = '10.244.0.0/16'

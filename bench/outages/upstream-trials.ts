@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { Lab, nodeImage } from '../../build/lab/index.js'
+import { Lab, nodeImage } from '../../build/emulated-machines/index.js'
 import {
   clientNode,
   type Disruption,

@@ -9,9 +9,9 @@ import { write, writeError } from '../output.js'
 import { readApiserverSettings } from '../settings/apiserver-security-settings.js'
 import { readTokenFile } from '../settings/token-file.js'
 import { apiserverFlagKinds, clusterOptionsOf, readFeatureGates } from './apiserver-flags.js'
-import { offerClock, testClockSocket } from './clock.js'
 import { exitOnSignal, exitWithParent } from './exit-with-parent.js'
 import { formatUsage, lastValue, listValues, type ParsedFlags, parseFlags } from './flags.js'
+import { offerClock, testClockSocket } from './share-clock-with-go-test.js'
 
 const dataDirPath = '/kabuki/data-dir'
 const etcdTimeoutMs = 5_000

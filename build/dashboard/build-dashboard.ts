@@ -9,7 +9,7 @@ import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type BuildOptions, build, type Metafile } from 'esbuild'
-import { directImports } from './direct-imports.js'
+import { directImports } from './bypass-index-modules.js'
 import { recordPlaygroundIntro } from './playground-intro.js'
 
 const root = fileURLToPath(new URL('../../', import.meta.url))

@@ -7,8 +7,8 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { KubernetesVersion } from '../../lib/kubernetes/feature-gates/index.js'
-import { type ApiType, type ApiTypes, modelName, packagePath, shortPackage, type TypeAttributes } from '../schemas/api-table.js'
 import { customJsonSchemas, inlinedFields } from '../schemas/openapi-models.js'
+import { type ApiType, type ApiTypes, modelName, packagePath, shortPackage, type TypeAttributes } from '../schemas/table-of-go-structs.js'
 import { readSource, sourcePath } from './upstream-source.js'
 
 interface OpenApiSchema {

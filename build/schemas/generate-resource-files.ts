@@ -26,15 +26,15 @@ import {
   selectServedOperations
 } from '../../lib/kubernetes/openapi/index.js'
 import { dist, packageVersion } from '../kubectl-helm-binaries.js'
-import { apiTableFile, readApiTable } from './api-table.js'
 import { clientPackage, readClientModels } from './client-models.js'
 import { etcdClientVersion, readEtcdProtos } from './etcd-protos.js'
 import { kabukiGroupDocuments, kabukiGroupSchemas } from './kabuki-group.js'
 import { buildModels } from './openapi-models.js'
 import { readOperations } from './openapi-operations.js'
 import { buildMessages } from './protobuf.js'
-import { buildSchemas, rootsOf } from './schemas.js'
 import { namedKinds, publishedKinds, servedKinds } from './served-kinds.js'
+import { buildSchemas, rootsOf } from './structural-schemas.js'
+import { apiTableFile, readApiTable } from './table-of-go-structs.js'
 
 const resources = join(dist, 'resources')
 const stampFile = join(dist, 'cache', 'resources.stamp')

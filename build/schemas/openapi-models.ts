@@ -7,8 +7,8 @@
 import type { KubernetesVersion } from '../../lib/kubernetes/feature-gates/index.js'
 import type { Schema } from '../../lib/kubernetes/object/index.js'
 import type { Model, Models } from '../../lib/kubernetes/openapi/index.js'
-import { type ApiType, type ApiTypes, modelName, type TypeAttributes } from './api-table.js'
 import type { ClientModel } from './client-models.js'
+import { type ApiType, type ApiTypes, modelName, type TypeAttributes } from './table-of-go-structs.js'
 
 const meta = 'io.k8s.apimachinery.pkg.apis.meta.v1.'
 const extensions = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.'

@@ -18,8 +18,8 @@
 // - 2: the field is always written
 
 import type { Schema } from '../../lib/kubernetes/object/index.js'
-import { type ApiTypes, typeName } from './api-table.js'
 import { isNullable, typeSchema } from './openapi-models.js'
+import { type ApiTypes, typeName } from './table-of-go-structs.js'
 
 export type WireField = readonly [number: number, json: string, type: string, presence: 0 | 1 | 2]
 

@@ -86,5 +86,5 @@ export async function openNetwork(addressing: AddressConfig, config: ClusterConf
   if (problem !== undefined) throw new Error(problem)
   // We must not change the host's routes and firewall rules, so this needs a separate network namespace.
   if (!hasOwnNetwork()) throw new Error('real containers need a process of their own: use `kabuki up --runtime runc`, or startCluster')
-  return (await import('./routed-network.js')).openRoutedNetwork(addressing, config)
+  return (await import('./set-up-network-namespace.js')).openRoutedNetwork(addressing, config)
 }

@@ -32,7 +32,7 @@ import { kubeconfigFile } from './pki/kubeconfig.js'
 import { type ClientIdentity, certifyServer, issueClientCertificate, type Pki, programToken } from './pki/pki.js'
 import { type StoredCluster, storeAdvice } from './read-cluster-metadata.js'
 import { releaseLeases } from './release-leases.js'
-import { claimHostResources, type HostResources } from './reserved-host-resources.js'
+import { claimHostResources, type HostResources } from './reserve-directory-addresses-and-ports.js'
 import { NodeStartThrottle } from './start/node-start-throttle.js'
 import { waitUntilReady } from './start/wait-until-ready.js'
 

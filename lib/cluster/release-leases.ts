@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { SupervisorProtocol } from '../../actors/supervisor.js'
 import type { ServerProtocol } from '../kubernetes/apiserver/index.js'
 import type { Ref } from '../runtime/actor/index.js'
-import type { ClusterActors } from './cluster-info.js'
+import type { ClusterActors } from './read-only-cluster-views.js'
 
 const releaseTimeoutMs = 2_000
 const leaderElectedActors = ['scheduler', 'controller-manager']

@@ -3,7 +3,7 @@
 import type { ServerProtocol } from '../kubernetes/apiserver/index.js'
 import type { Ref } from '../runtime/actor/index.js'
 import { escapeForYaml } from '../runtime/std/index.js'
-import type { ClusterActors } from './cluster-info.js'
+import type { ClusterActors } from './read-only-cluster-views.js'
 
 export interface ApiCallResponse<T> {
   /** The HTTP status. It is 0 if no API server responded, in which case a write may or may not have happened. */

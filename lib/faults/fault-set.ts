@@ -3,7 +3,7 @@
 import { type Fault, faultKindOf } from './catalogue.js'
 import { emptyConditions, type FaultConditions } from './combined-fault-effects.js'
 import type { AffectedTargets, ResolvedFault } from './fault-kind-definition.js'
-import { hasNoTargets, healableUnitsOf } from './remaining-targets.js'
+import { hasNoTargets, healableUnitsOf } from './targets-left-after-healing.js'
 
 export interface ActiveFault extends ResolvedFault {
   readonly fault: Fault

@@ -9,12 +9,12 @@ import type { ActiveFault } from './fault-set.js'
 import type { HostAction } from './injector-backend-interface.js'
 import { isPodLink } from './link-fault-effects.js'
 import { formatLines, formatNames, formatSides } from './message-formatting.js'
-import { healableUnitsOf, withoutComponents, withoutUnits } from './remaining-targets.js'
 import { isExactName } from './targets/components.js'
 import { matchesPodTerm, podKeyOf, selectionMatcher, selectionOf } from './targets/pods.js'
 import { resolveTargets } from './targets/resolve.js'
 import { type PodTerm, parseTarget } from './targets/syntax.js'
 import type { FaultTopology, PodInfo } from './targets/topology.js'
+import { healableUnitsOf, withoutComponents, withoutUnits } from './targets-left-after-healing.js'
 
 export interface HealingPlan {
   /** The faults that end completely. */

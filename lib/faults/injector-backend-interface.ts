@@ -1,8 +1,8 @@
 // The interface that a cluster, on threads or in the simulator, implements for the injector.
 
+import type { FaultSteps, HostResult } from './await-results-in-generators.js'
 import type { FaultConditions } from './combined-fault-effects.js'
 import type { FaultBase } from './fault.js'
-import type { FaultSteps, HostResult } from './injector-generators.js'
 import type { FaultTopology, TopologyQuery } from './targets/topology.js'
 
 /** A one-time action at the start of a fault. Lasting effects are conditions instead. */

@@ -5,6 +5,7 @@
 // A rejected fault has no effect. `heal --all` ends every fault, even one that is still starting, without querying the
 // cluster.
 
+import { awaitAll, awaitResult, type FaultSteps } from './await-results-in-generators.js'
 import { type Fault, faultKindOf, findFaultKind } from './catalogue.js'
 import type { FaultConditions } from './combined-fault-effects.js'
 import { actorsIn, isTransient } from './down-and-paused-actors.js'
@@ -22,13 +23,12 @@ import {
   resumeWarnings
 } from './healing.js'
 import type { FaultHitCounts, FaultHost, HostAction } from './injector-backend-interface.js'
-import { awaitAll, awaitResult, type FaultSteps } from './injector-generators.js'
 import { bypassWarnings } from './kinds/link-warnings.js'
 import { formatLines, formatNames } from './message-formatting.js'
 import { readFault } from './read-fault.js'
-import { withoutComponents } from './remaining-targets.js'
 import { resolveTargets, topologyQueryFor } from './targets/resolve.js'
 import type { FaultTopology } from './targets/topology.js'
+import { withoutComponents } from './targets-left-after-healing.js'
 
 export interface Injected {
   /** A description of what was done, followed by a line for each warning. */

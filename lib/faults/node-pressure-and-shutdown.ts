@@ -5,9 +5,9 @@
 import type { ShutdownGrace, StarvedResource } from '../kubernetes/kubelet/index.js'
 import { ask, type Flow, type Outcome, type Ref } from '../runtime/actor/index.js'
 import { getOwn } from '../runtime/std/index.js'
+import { awaitResult, type FaultSteps, type HostResult } from './await-results-in-generators.js'
 import { emptyConditions, type FaultConditions } from './combined-fault-effects.js'
 import type { FaultHost } from './injector-backend-interface.js'
-import { awaitResult, type FaultSteps, type HostResult } from './injector-generators.js'
 
 /** The part of a kubelet's protocol that is used here. */
 interface Kubelet {

@@ -3,8 +3,8 @@
 import { dnsAddress } from '../kubernetes/network/index.js'
 import type { Ref } from '../runtime/actor/index.js'
 import type { ClusterConfig } from './cluster-config.js'
-import type { ClusterEnvironment } from './cluster-environment.js'
 import { hasNodes } from './nodes.js'
+import type { ClusterEnvironment } from './settings-provided-by-host.js'
 
 /** A cluster has a DNS server if any pod can look up a name, whether on a built-in node or on a node that may join later. */
 export const hasDns = (config: ClusterConfig, environment: ClusterEnvironment): boolean =>

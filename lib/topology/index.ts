@@ -1,7 +1,6 @@
 // Defines a cluster's configuration, and turns it into a topology of actors, threads and machines. This module has no side effects.
 
 export { type ClusterConfig, defaultClusterConfig } from './cluster-config.js'
-export { simulatedEnvironment } from './cluster-environment.js'
 export {
   type AddedNode,
   controlMachineName,
@@ -16,6 +15,7 @@ export {
   workerMachineName,
   zoneLabel
 } from './nodes.js'
+export { simulatedEnvironment } from './settings-provided-by-host.js'
 export type { ActorArgsByName, ChildSpec, ClusterTopology, MachineSpec } from './topology.js'
 export { buildTopology, clusterSupervisor, dashboard, isSharedCluster, rootSupervisor, supervisorSpec } from './topology.js'
 export { type AddedController, controllerMachine } from './user-controllers.js'

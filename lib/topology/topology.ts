@@ -26,7 +26,6 @@ import type { Ref } from '../runtime/actor/index.js'
 import { familyOf } from '../runtime/std/index.js'
 import type { ChildSpec } from '../runtime/supervisor/index.js'
 import type { ClusterConfig } from './cluster-config.js'
-import type { ClusterEnvironment } from './cluster-environment.js'
 import { dnsArgs, dnsStartMode, hasDns, nameServerOf } from './dns.js'
 import {
   addedNode,
@@ -38,6 +37,7 @@ import {
   workerMachineName,
   zoneLabel
 } from './nodes.js'
+import type { ClusterEnvironment } from './settings-provided-by-host.js'
 import { threadGroupOf, withSharedThread } from './shared-threads.js'
 import { type AddedController, controllerMachine } from './user-controllers.js'
 

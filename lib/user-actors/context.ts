@@ -2,12 +2,12 @@
 // then calls the internal context.
 
 import { type Flow, type FlowStep, type HandlerContext, isFlow, type Outcome, type Ref } from '../runtime/actor/index.js'
+import { isUnchanged, toScalarFacts, type UserFacts } from './convert-published-state-to-scalars.js'
 import { copyPlainData } from './copy-plain-data.js'
 import { rules } from './determinism-rules.js'
 import type { Context } from './entry-point/index.js'
 import { formatUserValue } from './forbidden-globals.js'
 import type { ModuleInstance } from './module-instance.js'
-import { isUnchanged, toScalarFacts, type UserFacts } from './published-state-conversion.js'
 import type { ActorReport } from './run-events.js'
 import type { SavedStateJournal } from './saved-state.js'
 import type { LoadedSystem, UserActor } from './system-definition-validation.js'

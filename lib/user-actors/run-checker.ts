@@ -3,11 +3,11 @@
 //
 // Guarantee: the verdict depends only on the events. A run in which nothing was checked does not pass.
 
+import { deepFreeze, type UserFacts } from './convert-published-state-to-scalars.js'
 import type { Facts, System } from './entry-point/index.js'
 import { formatUserValue } from './forbidden-globals.js'
 import { type FrozenValueMessage, ModuleInstance } from './module-instance.js'
 import { OperationHistory } from './operation-history.js'
-import { deepFreeze, type UserFacts } from './published-state-conversion.js'
 import type { RunEvent } from './run-events.js'
 import type { LoadedSystem } from './system-definition-validation.js'
 

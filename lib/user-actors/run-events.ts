@@ -1,7 +1,7 @@
 // The events of a run of a user's system, as plain data. They are all that is needed to check the run, on worker
 // threads or in the simulator.
 
-import type { UserFacts } from './published-state-conversion.js'
+import type { UserFacts } from './convert-published-state-to-scalars.js'
 
 /** An event that an actor reports about itself. `value` is JSON text, and `id` is unique among the operations of that address. */
 export type ActorReport = { readonly address: string } & (

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { apiTableFile, formatApiTable, modelName, readApiTable } from '../../build/schemas/api-table.js'
+import { apiTableFile, formatApiTable, modelName, readApiTable } from '../../build/schemas/table-of-go-structs.js'
 import { gatedFields, gateStateOf, kubernetesVersions } from '../../lib/kubernetes/feature-gates/index.js'
 
 t.test('the API table is unchanged after being parsed and written again', async t => {

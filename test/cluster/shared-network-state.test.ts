@@ -6,7 +6,7 @@ import t from 'tap'
 import { Runtime } from '../../lib/index.js'
 
 t.test('address and firewall updates reach both running threads and threads that start later', async t => {
-  const runtime = await Runtime.start({ rosterUrl: new URL('./custom-port-catalog.js', import.meta.url).href })
+  const runtime = await Runtime.start({ rosterUrl: new URL('./report-network-state-catalog.js', import.meta.url).href })
   t.teardown(() => runtime.stop())
   const readState = async (address: string) => (await runtime.call(address, 30_000, 'look')).value.value
   await runtime.startActor('root/asker', 'asker', undefined)

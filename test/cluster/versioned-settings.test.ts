@@ -1,7 +1,7 @@
 // Tests the API server flags that only some Kubernetes versions accept.
 
 import t from 'tap'
-import { checkVersionedSettings } from '../../lib/cluster/versioned-settings.js'
+import { checkVersionedSettings } from '../../lib/cluster/check-settings-against-kubernetes-version.js'
 import { parseAuditPolicy } from '../../lib/kubernetes/apiserver/index.js'
 import { type ClusterConfig, defaultClusterConfig } from '../../lib/topology/index.js'
 

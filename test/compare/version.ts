@@ -1,8 +1,8 @@
 // The Kubernetes version to compare, which KABUKI_KUBERNETES_VERSION selects, and the kinds that it serves.
 
-import { readApiTable } from '../../build/schemas/api-table.js'
 import { buildModels } from '../../build/schemas/openapi-models.js'
 import { servedKinds } from '../../build/schemas/served-kinds.js'
+import { readApiTable } from '../../build/schemas/table-of-go-structs.js'
 import { defaultVersion, parseVersion, versionVariable } from '../../lib/kubernetes/feature-gates/index.js'
 
 export const version = parseVersion(process.env[versionVariable] || defaultVersion)

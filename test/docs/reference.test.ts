@@ -8,7 +8,7 @@ import { camelCase, catalogue } from '../../lib/faults/index.js'
 import { versionVariable } from '../../lib/kubernetes/feature-gates/index.js'
 import { RunningCluster } from '../../lib/testing/start-cluster.js'
 import { defaultClusterConfig } from '../../lib/topology/index.js'
-import { effectsTable } from '../faults/effects/outcomes.js'
+import { effectsTable } from '../faults/effects/record-and-tabulate-outcomes.js'
 import { renderMutationTestsPage } from '../mutation/docs-page.js'
 import { commandsPage } from './generate-command-reference.js'
 

@@ -9,11 +9,11 @@ import * as http2 from 'node:http2'
 import * as net from 'node:net'
 import * as path from 'node:path'
 import t from 'tap'
-import { Lab, type Machine, rerunInOwnNetwork } from '../../build/lab/index.js'
+import { Lab, type Machine, rerunInOwnNetwork } from '../../build/emulated-machines/index.js'
 import { unauthenticatedLimits } from '../../lib/io/http/node/unauthenticated-connections.js'
 import { skipUnlessLong } from '../long.js'
 import { command, run, until } from './cli-cluster-harness.js'
-import { isReady, pod, service } from './real-nodes/lab-cluster.js'
+import { isReady, pod, service } from './real-nodes/multi-machine-cluster.js'
 
 const skipReason = skipUnlessLong || Lab.unavailableReason(['etcd', 'kubectl', 'curl', 'setpriv', 'ss'])
 if (skipReason !== undefined) {

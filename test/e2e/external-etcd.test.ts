@@ -14,8 +14,8 @@ import { skipUnlessLong } from '../long.js'
 import { findEtcd, RealEtcd } from '../store/storage/real-etcd.js'
 import { command, portStart, runNode, TestCluster, until } from './cli-cluster-harness.js'
 import { assertGearResourceIntact, createGearResource } from './gear-custom-resource.js'
+import { testSeveralMembers, testSingleMember } from './processes-sharing-one-etcd.js'
 import { connectHttp2, requestOverHttp2 } from './raw-requests.js'
-import { testSeveralMembers, testSingleMember } from './shared-etcd-members.js'
 
 const etcdBinary = findEtcd()
 const timeoutMs = 600_000

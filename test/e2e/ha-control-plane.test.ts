@@ -9,12 +9,18 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
-import { ControlPlane, type ControlPlaneMember, Lab, rerunInOwnNetwork } from '../../build/lab/index.js'
+import { ControlPlane, type ControlPlaneMember, Lab, rerunInOwnNetwork } from '../../build/emulated-machines/index.js'
 import { ChaosRound } from '../../lib/chaos/runner/checked-fault-round.js'
 import { readAdminCredentials } from '../../lib/chaos/runner/credentials.js'
 import { checkApi } from '../../lib/checkers/index.js'
 import { skipUnlessLong } from '../long.js'
-import { auditLog, auditPolicy, findWritesWithoutLease, leaderRoles, readAuditedWrites } from './ha-control-plane/leader-audit.js'
+import {
+  auditLog,
+  auditPolicy,
+  findWritesWithoutLease,
+  leaderRoles,
+  readAuditedWrites
+} from './ha-control-plane/check-leaders-never-overlap.js'
 import { LoadBalancingClient } from './ha-control-plane/load-balancing-client.js'
 
 const skipReason = skipUnlessLong || Lab.unavailableReason(['etcd', 'etcdctl', 'curl'])

@@ -2,9 +2,9 @@
 // machine. The built-in nodes run either stand-ins or real containers.
 
 import t, { type Test } from 'tap'
-import { Lab, nodeImage } from '../../build/lab/index.js'
+import { Lab, nodeImage } from '../../build/emulated-machines/index.js'
 import { skipUnlessLong } from '../long.js'
-import { LabCluster, onStandIn, pod, service } from './real-nodes/lab-cluster.js'
+import { LabCluster, onStandIn, pod, service } from './real-nodes/multi-machine-cluster.js'
 import { testLogs } from './real-nodes/pod-access.js'
 
 const skipReason =

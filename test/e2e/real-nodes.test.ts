@@ -5,11 +5,11 @@
 // shortens the timeout of each wait.
 
 import t, { type Test } from 'tap'
-import { Lab, rerunInOwnNetwork } from '../../build/lab/index.js'
+import { Lab, rerunInOwnNetwork } from '../../build/emulated-machines/index.js'
 import { skipUnlessLong } from '../long.js'
 import { testApiserverCallsToPod } from './real-nodes/apiserver-to-pod.js'
 import { testBadCredentials } from './real-nodes/bad-credentials.js'
-import { isReady, LabCluster, pod, port } from './real-nodes/lab-cluster.js'
+import { isReady, LabCluster, pod, port } from './real-nodes/multi-machine-cluster.js'
 import { testExec, testLogs, testPortForward, testTop } from './real-nodes/pod-access.js'
 import { repeatCommand, testServices, testTrafficWithStandIns, waitUntilServedBy } from './real-nodes/traffic.js'
 

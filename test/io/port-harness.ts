@@ -19,7 +19,7 @@ import { seededRandom } from '../../lib/runtime/std/index.js'
 import { ClusterClock, clockBytes } from '../../lib/runtime/threads/clocks/cluster-clock.js'
 import { Journal, syncedBytes } from '../../lib/runtime/threads/disk/journal.js'
 import { type NetworkFaults, noFaults } from '../../lib/runtime/threads/links/network-faults.js'
-import type { PortLoader, PortServices } from '../../lib/runtime/threads/port-services.js'
+import type { PortLoader, PortServices } from '../../lib/runtime/threads/services-for-io-actors.js'
 
 type Untyped = Record<string, (body: unknown) => unknown>
 

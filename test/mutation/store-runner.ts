@@ -3,7 +3,7 @@
 
 import { store } from '../../actors/store.js'
 import type { AnyActor } from '../../lib/runtime/actor/index.js'
-import { wireCopy } from '../../lib/simulation/node/message-codec-copy.js'
+import { wireCopy } from '../../lib/simulation/node/copy-message-through-codec.js'
 import { runSeedRequest, type SeedRequest, type SeedResponse } from '../../lib/workloads/index.js'
 
 export const runStoreWorkload = (seed: number, order: SeedRequest): SeedResponse =>

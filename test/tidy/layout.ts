@@ -91,7 +91,7 @@ const nodeImplementations: Record<string, Folder> = {
     'http',
     'network sockets namespace/node',
     ['ws'],
-    'chunked-bytes large-body-limiter idle-gc exchange decline-upgrade http2 streams'
+    'multi-buffer-byte-sequence large-body-limiter idle-gc exchange decline-upgrade http2 streams'
   ),
   ...nodePort('grpc', 'network'),
   'lib/io/grpc/client': { imports: [...base, 'lib/io/grpc'], node: true },
@@ -183,7 +183,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...[
         'sandbox-and-container-config',
         'container-runtime-interface',
-        'container-view',
+        'container-state-snapshot',
         'crash-back-off',
         'pod-sync-plan',
         'pod-faults',
@@ -489,7 +489,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'actors'
     ],
     parts:
-      'format-shell-command bundle-urls socket-lock loopback-ranges free-port data-dir added-controllers added-images read-cluster-metadata reserved-host-resources pki cluster-options members start root-api-client faults control kabuki-api-objects backup'.split(
+      'format-shell-command bundle-urls socket-lock loopback-ranges free-port data-dir added-controllers saved-host-program-images read-cluster-metadata reserve-directory-addresses-and-ports pki cluster-options members start root-api-client faults control kabuki-api-objects backup'.split(
         ' '
       ),
     partsShareTypes: true, // The handlers of the control socket import the types that they need from any part.
@@ -614,7 +614,7 @@ export const otherEntryPoints: Readonly<Record<string, { readonly files: readonl
   'lib/dashboard/web': { files: [], reason: 'the dashboard is bundled for browsers and never imported' },
   'lib/simulation/web': { files: [], reason: 'workers are bundled for browsers and never imported' },
   build: {
-    files: ['images/registry', 'kubectl-helm-binaries', 'lab/index'],
+    files: ['images/local-test-registry', 'kubectl-helm-binaries', 'emulated-machines/index'],
     reason: 'benchmarks use the same programs, images and machines as tests'
   },
   examples: { files: [], reason: 'examples are never imported' },

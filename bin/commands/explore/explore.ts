@@ -5,11 +5,11 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { buildErrorReport, formatJunitReport, formatReportText, type Report } from '../../../lib/explore/analysis/index.js'
 import { type ExploreOptions, exploreAndReport, isModule, toErrorDetails } from '../../../lib/explore/runner/index.js'
-import { emptyJunitFile } from '../../format/junit-file.js'
+import { emptyJunitFile } from '../../format/clear-junit-file.js'
 import { Interruption } from '../../interrupt-signals.js'
 import { describeError, exitWhenWritten, printError, withNpxPrefix, write, writeError } from '../../output.js'
+import { readStepsModule } from './load-steps-from-js.js'
 import { ExploreProgress } from './progress.js'
-import { readStepsModule } from './steps-module.js'
 
 export interface ExploreFlags
   extends Pick<

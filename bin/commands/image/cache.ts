@@ -13,8 +13,8 @@ import { ImageStore } from '../../../lib/containers/image-store/node/index.js'
 import { parseImage } from '../../../lib/containers/registry/index.js'
 import { formatTable } from '../../format/table.js'
 import { write, writeError } from '../../output.js'
+import { formatSize, runInUserNamespace } from './change-cache-in-user-namespace.js'
 import { formatCommand, listPrograms, removeProgram } from './host-program-images.js'
-import { formatSize, runInUserNamespace } from './user-namespace.js'
 
 interface ImageCommandOptions {
   readonly dataDir: string

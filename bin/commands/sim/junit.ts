@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { formatJunitXml, type TestCase } from '../../../lib/junit/index.js'
 import { type BatchResult, formatRareEvent, type SearchResult } from '../../../lib/seed-search/index.js'
 import type { RunVerdict, SimCase } from '../../../lib/workloads/index.js'
-import { emptyJunitFile } from '../../format/junit-file.js'
+import { emptyJunitFile } from '../../format/clear-junit-file.js'
 import { describeError, withNpxPrefix } from '../../output.js'
 import type { FailureReport } from './summary.js'
 

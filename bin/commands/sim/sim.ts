@@ -31,8 +31,8 @@ import {
 import { TraceFile } from '../../format/trace-file.js'
 import { write } from '../../output.js'
 import { Progress } from '../../progress.js'
+import { appendSearchRecord } from './append-results-to-markdown.js'
 import type { SimOutcome } from './junit.js'
-import { appendSearchRecord } from './markdown-search-log.js'
 import { type FailureReport, formatSummary } from './summary.js'
 
 export interface SimOptions {

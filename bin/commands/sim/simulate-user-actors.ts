@@ -15,10 +15,10 @@ import { isFailing, type RunOptions, type SimCase } from '../../../lib/workloads
 import { TraceFile } from '../../format/trace-file.js'
 import { withNpxPrefix, write } from '../../output.js'
 import { Progress } from '../../progress.js'
+import { type GuidedSearchReport, type SearchSession, searchSystem } from './find-bugs-in-user-actors.js'
 import type { SimOutcome } from './junit.js'
 import { formatSearchJson, type SimOptions, shrunkSeedsMax, trackSearchProgress } from './sim.js'
 import type { SearchCoverage } from './user-actors-coverage.js'
-import { type GuidedSearchReport, type SearchSession, searchSystem } from './user-actors-search.js'
 import { formatSystemSummary, replayCommandsOf, type SystemFailureReport, type SystemSearchResult } from './user-actors-summary.js'
 
 const seedsDefault = 1_000

@@ -2,7 +2,7 @@
 
 import { firstNames, formatCount, formatDuration, wrapText } from '../../../lib/runtime/std/index.js'
 import type { UnusedHandlers } from '../../../lib/user-actors/search/index.js'
-import type { GuidedSearchReport } from './user-actors-search.js'
+import type { GuidedSearchReport } from './find-bugs-in-user-actors.js'
 
 export interface SearchCoverage {
   /** Undefined if there was no guided search. */

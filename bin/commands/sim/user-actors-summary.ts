@@ -9,9 +9,9 @@ import { actorRulesGuarantee } from '../../../lib/user-actors/index.js'
 import { isFailing, replayFlagsOf, type SimCase } from '../../../lib/workloads/index.js'
 import { failureLines, type LogLine, timelineLines } from '../../format/user-actors-failure.js'
 import { withNpxPrefix } from '../../output.js'
+import type { GuidedSearchReport } from './find-bugs-in-user-actors.js'
 import { type FailureReport, seedsText } from './summary.js'
 import { coverageLines, type SearchCoverage, searchLine } from './user-actors-coverage.js'
-import type { GuidedSearchReport } from './user-actors-search.js'
 
 export type SystemSearchResult = SearchResult<string, SystemSeedResult>
 export type SystemFailureReport = FailureReport<string, SystemSeedResult> &

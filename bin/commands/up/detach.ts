@@ -11,7 +11,7 @@ import { Interruption } from '../../interrupt-signals.js'
 import { writeError } from '../../output.js'
 import { printResult } from '../control-client.js'
 import { type ConnectionInfo, etcdAccessOf, formatConnectionInfo } from './connection-info.js'
-import type { UpOptions } from './options.js'
+import type { UpOptions } from './flags-to-cluster-options.js'
 
 interface ReadyResponse {
   readonly kubernetesVersion: string

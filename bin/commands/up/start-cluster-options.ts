@@ -8,8 +8,8 @@ import { getOwn } from '../../../lib/runtime/std/index.js'
 import type { StartOptions } from '../../../lib/testing/index.js'
 import { type ClusterConfig, defaultClusterConfig } from '../../../lib/topology/index.js'
 import { formatUsageError } from '../../output.js'
-import { addOptions } from './definition.js'
-import { clusterOptionsOf, type UpOptions } from './options.js'
+import { addOptions } from './command-options.js'
+import { clusterOptionsOf, type UpOptions } from './flags-to-cluster-options.js'
 
 /** These options have no flag, because they are data or only for tests. They are passed through. */
 const passThroughOptions = [

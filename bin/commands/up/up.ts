@@ -12,7 +12,7 @@ import { printResult } from '../control-client.js'
 import { type ConnectionInfo, etcdAccessOf, formatConnectionInfo } from './connection-info.js'
 import { detach } from './detach.js'
 import type { FaultReporter } from './fault-reporter.js'
-import { clusterOptionsOf, type UpOptions } from './options.js'
+import { clusterOptionsOf, type UpOptions } from './flags-to-cluster-options.js'
 
 export async function up(options: UpOptions, program: readonly string[] = []): Promise<void> {
   if (options.detach === true && program.length > 0) throw new Error(`--detach cannot run ${program[0]}: remove one of the two`)

@@ -12,6 +12,7 @@ import { describeApiError, ExperimentApiClient, selectAll } from './api-client.j
 import { ExperimentProber, probeObject } from './availability-prober.js'
 import { type ExperimentHost, ExperimentRunError, runConcurrently, sleep, type Task } from './cluster-interface.js'
 import { ConditionObserver } from './condition-observer.js'
+import { hasChecks, hasFaultsWithoutProbes, nothingCheckedMessage } from './detect-experiment-without-checks.js'
 import { type ConditionResult, isHealthy } from './expected-condition.js'
 import {
   type Experiment,
@@ -23,7 +24,6 @@ import {
   type Manifest,
   withinMsDefault
 } from './experiment.js'
-import { hasChecks, hasFaultsWithoutProbes, nothingCheckedMessage } from './missing-checks.js'
 import { type ExperimentContext, prepare } from './preparation.js'
 import { checkProbeBounds, type ExperimentCheck, type ExperimentReport } from './report.js'
 import { claimObjects, deleteObjects } from './reuse-dashboard-cluster.js'

@@ -3,7 +3,7 @@
 // must stay visible. For a huge history, only the items nearest to the violation are kept.
 
 import type { ApiHistory } from '../api/history.js'
-import { apiTimelineItems } from '../api/timeline.js'
+import { apiTimelineItems } from '../api/history-to-timeline.js'
 import { describeAuthOperation, describeAuthRequest } from '../auth/format.js'
 import type { AuthHistory, AuthOperation } from '../auth/history.js'
 import {

@@ -2,11 +2,11 @@
 
 import { formatTimeUs } from '../format-store-operations.js'
 import { guarantees, type Violation, violation } from '../store-guarantees.js'
+import { checkWatches, collectWatchObservations } from './compare-watches-with-history.js'
 import { findContradictions } from './contradictions.js'
 import type { StoreHistory, WatchRecord } from './history.js'
 import { checkOperations, searchStepsMax } from './linearizability.js'
 import { checkCompacted, checkSerializable } from './real-time-order.js'
-import { checkWatches, collectWatchObservations } from './watch.js'
 import { checkWatchStream } from './watch-stream.js'
 
 export interface StoreVerdict {

@@ -8,6 +8,7 @@ import { binarySearch, equalBytes } from '../../runtime/std/index.js'
 import type { StoreEvent, StoreKeyValue, StoreRange } from '../../store/storage/index.js'
 import { describeOperation, describeWatch, formatTimeUs } from '../format-store-operations.js'
 import { firstViolations, type Guarantee, guarantees, type Violation, violation } from '../store-guarantees.js'
+import { classifyMissedRevision, collectWatchObservations } from './compare-watches-with-history.js'
 import {
   executedOps,
   hasWritten,
@@ -19,7 +20,6 @@ import {
 } from './history.js'
 import { rangeContains } from './model.js'
 import { checkRealTimeOrder, checkSerializable, isAcknowledgedWrite, RevisionFloors, seenRevisionsOf } from './real-time-order.js'
-import { classifyMissedRevision, collectWatchObservations } from './watch.js'
 import { checkWatchStream, firstWatchedRevision } from './watch-stream.js'
 
 type DescribeSource = () => string

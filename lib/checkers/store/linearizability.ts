@@ -10,6 +10,7 @@ import type { StoreEvent, StoreKeyValue, StoreRange, StoreTxnResponse } from '..
 import { describeEvents, describeOperation, formatBriefly } from '../format-store-operations.js'
 import { firstViolations, guarantees, type Violation, violation } from '../store-guarantees.js'
 import { type ChoicePoint, ChoiceStack, ConflictSet } from './backjumping.js'
+import { classifyEventMismatch } from './compare-watches-with-history.js'
 import {
   comparesOf,
   equalEvents,
@@ -25,7 +26,6 @@ import { StoreModel } from './model.js'
 import { ObservedPuts } from './observed-puts.js'
 import { checkRealTimeOrder, isAcknowledgedWrite, RevisionFloors, type SeenRevision, seenRevisionsOf } from './real-time-order.js'
 import { equalRangeResponses, equalTxnResponses, type RangeContents, readsPastRevision } from './response-comparison.js'
-import { classifyEventMismatch } from './watch.js'
 
 /** The limit on search steps. A step is a write considered for an unclaimed revision, or a revision replayed after a failed attempt. */
 export const searchStepsMax = 1_000_000

@@ -13,7 +13,7 @@ import {
   workerMachineName,
   zoneLabel
 } from '../../topology/index.js'
-import type { ClusterActors } from '../cluster-info.js'
+import type { ClusterActors } from '../read-only-cluster-views.js'
 import { callApi, formatApiTime, requireSuccess } from '../root-api-client.js'
 import type { ChangeableCluster } from './start-stop-machines.js'
 import { changeMachines } from './start-stop-machines.js'

@@ -8,11 +8,11 @@ import { createServer, type Server, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RecordedRequest } from '../../kubernetes/apiserver/index.js'
 import { confirmActivity, flushSocketReads } from '../../runtime/threads/index.js'
-import type { ClusterActors } from '../cluster-info.js'
-import { ClockFollower, type FollowingProgram } from './clock-follower-connection.js'
+import type { ClusterActors } from '../read-only-cluster-views.js'
 import { chooseStepMs } from './clock-step-size.js'
+import { ClockFollower, type FollowingProgram } from './connect-program-to-clock.js'
+import { isRunnable } from './detect-busy-processes.js'
 import type { RequestHistory } from './request-history.js'
-import { isRunnable } from './runnable-process-check.js'
 
 interface FollowedCluster extends ClusterActors {
   readonly history: RequestHistory

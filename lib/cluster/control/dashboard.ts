@@ -8,8 +8,8 @@ import type { FaultRecord } from '../../faults/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
 import type { ActionRecord } from '../../runtime/trace/index.js'
 import { dashboard as dashboardAddress, rootSupervisor } from '../../topology/index.js'
-import type { ClusterInfo } from '../cluster-info.js'
 import type { Pki } from '../pki/pki.js'
+import type { ClusterInfo } from '../read-only-cluster-views.js'
 
 const dashboard: Ref<DashboardProtocol> = dashboardAddress
 const tokenLength = 32

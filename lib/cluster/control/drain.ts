@@ -7,7 +7,7 @@
 import type { Pod } from '../../kubernetes/kinds/index.js'
 import { controllerOf, evictionOf, isDrained } from '../../kubernetes/object/index.js'
 import { firstNames } from '../../runtime/std/index.js'
-import type { ClusterActors } from '../cluster-info.js'
+import type { ClusterActors } from '../read-only-cluster-views.js'
 import { callApi, requireSuccess } from '../root-api-client.js'
 import { deletePods, noSuchNode } from './add-remove-nodes.js'
 

@@ -11,7 +11,7 @@ import {
 } from '../../chaos/experiment/index.js'
 import { runOnThreads } from '../../chaos/runner/index.js'
 import { defaultClusterConfig } from '../../topology/index.js'
-import type { ClusterInfo } from '../cluster-info.js'
+import type { ClusterInfo } from '../read-only-cluster-views.js'
 import { advanceClockInSteps } from './advance-clock.js'
 
 type Control = (method: string, params: object) => Promise<unknown>

@@ -5,7 +5,7 @@ import * as path from 'node:path'
 import type { ProgramImage } from '../../containers/host-program/index.js'
 import { formatImage, parseImage } from '../../containers/registry/index.js'
 import { findExecutable } from '../../io/process/node/index.js'
-import { type AddedImages, readAddedImages, writeAddedImages } from '../added-images.js'
+import { type AddedImages, readAddedImages, writeAddedImages } from '../saved-host-program-images.js'
 import type { ChangeableCluster } from './start-stop-machines.js'
 import { updateComponentArgs } from './start-stop-machines.js'
 

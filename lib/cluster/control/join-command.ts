@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { customAlphabet } from 'nanoid'
 import { clusterDnsIndex, standInLabel, standInSettingsMap, standInTaintedMarker } from '../../kubernetes/names/index.js'
 import { formatIp, type IpRange, ipAt, parseIpRange } from '../../runtime/std/index.js'
-import type { ClusterInfo } from '../cluster-info.js'
+import type { ClusterInfo } from '../read-only-cluster-views.js'
 import { callApi, formatApiTime, requireSuccess } from '../root-api-client.js'
 import {
   collectionPathOf,

@@ -10,7 +10,7 @@ import {
   routeCommands,
   routedMachines
 } from '../../kubernetes/network/index.js'
-import type { ClusterInfo } from '../cluster-info.js'
+import type { ClusterInfo } from '../read-only-cluster-views.js'
 import { callApi } from '../root-api-client.js'
 
 export interface MachineRoutes {

@@ -15,14 +15,14 @@ import type { FollowParams, SkipParams } from './clock-follower-coordinator.js'
 import { openDashboard } from './dashboard.js'
 import type { DrainParams } from './drain.js'
 import type { ExperimentRunner } from './experiments.js'
+import { explainRoute } from './explain-service-route.js'
 import type { NamedProgram } from './host-program-images.js'
 import type { JoinParams } from './join-command.js'
 import { listMachineRoutes } from './machine-routes.js'
+import { readStoreChanges, type StoreChangesParams } from './read-changes-since-revision.js'
 import type { HistoryOptions, RequestFilter } from './request-history.js'
 import { captureBaseline, type ResetBaseline, type ResetOptions, type ResettableCluster, reset } from './reset-to-baseline.js'
-import { explainRoute } from './service-route.js'
 import { collectClusterStatus, type StatusSource } from './status.js'
-import { readStoreChanges, type StoreChangesParams } from './store-changes.js'
 import { changeMembers, type MembersParams, type ReplaceParams, replaceMembers } from './store-members.js'
 import { readSnapshotChunk, type SnapshotChunkParams, takeSnapshot } from './store-snapshot.js'
 import type { SettleParams, SettlingCluster } from './wait-until-idle.js'
@@ -181,7 +181,7 @@ function handleMachineRequest(cluster: ControlledCluster, method: string, params
 }
 
 async function handleMemberRequest(cluster: ControlledCluster, method: string, params: unknown): Promise<unknown> {
-  const { membershipOf, removeMember } = await import('./members.js')
+  const { membershipOf, removeMember } = await import('./manage-control-plane-members.js')
   if (method === 'removeMember') return removeMember(cluster, params as { readonly number: number })
   return method === 'memberKeys' ? membershipOf(cluster).exportKeys() : membershipOf(cluster).list()
 }

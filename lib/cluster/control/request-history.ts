@@ -5,7 +5,7 @@
 
 import type { HistoryEntry, HistoryProtocol, OpenRequest, RecordedRequest, ServerProtocol } from '../../kubernetes/apiserver/index.js'
 import type { Actor, Ref } from '../../runtime/actor/index.js'
-import type { ClusterActors } from '../cluster-info.js'
+import type { ClusterActors } from '../read-only-cluster-views.js'
 
 export interface HistoryOptions {
   readonly user?: string

@@ -2,7 +2,7 @@
 
 import type { Failure, Outcome, Ref } from '../../runtime/actor/index.js'
 import type { Replacement, StoreMemberProtocol, StoreMembers, StoreReplacement } from '../../store/member/index.js'
-import type { ClusterActors } from '../cluster-info.js'
+import type { ClusterActors } from '../read-only-cluster-views.js'
 
 export interface MembersParams {
   readonly action: 'list' | 'add' | 'promote' | 'remove' | 'move-leader'

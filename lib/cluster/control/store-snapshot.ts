@@ -2,7 +2,7 @@
 
 import type { Ref } from '../../runtime/actor/index.js'
 import type { StoreMemberProtocol } from '../../store/member/index.js'
-import type { ClusterInfo } from '../cluster-info.js'
+import type { ClusterInfo } from '../read-only-cluster-views.js'
 import { runningStoreMembers } from './store-members.js'
 
 export interface FreshSnapshot {

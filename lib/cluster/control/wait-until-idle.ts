@@ -15,10 +15,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { RecordedRequest, ServerProtocol } from '../../kubernetes/apiserver/index.js'
 import type { Activity, BriefWait, Ref } from '../../runtime/actor/index.js'
 import { confirmActivity, sampleActivity } from '../../runtime/threads/index.js'
-import type { ClusterInfo } from '../cluster-info.js'
+import type { ClusterInfo } from '../read-only-cluster-views.js'
 import type { ClockFollowers } from './clock-follower-coordinator.js'
+import { ProcessGroups } from './detect-busy-processes.js'
 import type { RequestHistory } from './request-history.js'
-import { ProcessGroups } from './runnable-process-check.js'
 
 export interface SettleParams {
   readonly quietMs: number

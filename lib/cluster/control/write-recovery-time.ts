@@ -11,8 +11,8 @@ import { ApiConnection, readAdminCredentials, toolHeaders } from '../../chaos/ru
 import { affectsWritePath, writeDelayMs } from '../../faults/index.js'
 import type { ApiRule } from '../../kubernetes/apiserver/index.js'
 import type { ActionRecord } from '../../runtime/trace/index.js'
-import type { ClusterInfo } from '../cluster-info.js'
 import type { FaultDriver } from '../faults/fault-injector-driver.js'
+import type { ClusterInfo } from '../read-only-cluster-views.js'
 import { formatApiTime } from '../root-api-client.js'
 import type { ActionLog, LoggedAction } from './dashboard.js'
 

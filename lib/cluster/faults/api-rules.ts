@@ -4,7 +4,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { apiserversOf, type FaultHitCounts, RuleCounter, ruleCounterAddress } from '../../faults/index.js'
 import type { ApiRule } from '../../kubernetes/apiserver/index.js'
-import type { ClusterActors } from '../cluster-info.js'
+import type { ClusterActors } from '../read-only-cluster-views.js'
 
 const replyTimeoutMs = 30_000
 

@@ -6,7 +6,7 @@ import { type LinkCondition, machineOf } from '../../runtime/actor/index.js'
 import { joinHostPort } from '../../runtime/std/index.js'
 import { networkFaultsOf } from '../../runtime/threads/index.js'
 import type { ActorArgsByName } from '../../topology/index.js'
-import type { ClusterActors } from '../cluster-info.js'
+import type { ClusterActors } from '../read-only-cluster-views.js'
 import type { Node } from './external-nodes.js'
 
 /**

@@ -2,7 +2,7 @@
 
 import { type FaultConditions, type PodAction, performOnPod } from '../../faults/index.js'
 import type { Runtime } from '../../runtime/threads/index.js'
-import type { ClusterActors } from '../cluster-info.js'
+import type { ClusterActors } from '../read-only-cluster-views.js'
 
 export function applyPodConditions({ runtime, topology }: ClusterActors, pods: FaultConditions['pods']): void {
   const faults = pods.length === 0 ? undefined : pods

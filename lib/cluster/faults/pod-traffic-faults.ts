@@ -4,7 +4,7 @@ import { type FaultTopology, type Injector, podMatcher } from '../../faults/inde
 import type { FaultBypass } from '../../io/sockets/index.js'
 import type { TrafficRule } from '../../runtime/actor/index.js'
 import type { ActorArgsByName } from '../../topology/index.js'
-import type { ClusterActors } from '../cluster-info.js'
+import type { ClusterActors } from '../read-only-cluster-views.js'
 
 export function setTraffic({ runtime, topology }: ClusterActors, rules: readonly TrafficRule[]): Promise<void> {
   const dns = topology.machines.flatMap(({ children }) => children).find(({ actor }) => actor === 'dns')?.args as

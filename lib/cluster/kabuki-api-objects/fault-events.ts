@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { kabukiGroup, kabukiGroupVersion } from '../../kubernetes/names/index.js'
-import type { ClusterActors } from '../cluster-info.js'
+import type { ClusterActors } from '../read-only-cluster-views.js'
 import { callApi, formatApiTime } from '../root-api-client.js'
 
 /** When the queue is longer than this, the oldest Event is dropped. */

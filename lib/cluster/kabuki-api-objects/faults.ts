@@ -16,8 +16,8 @@ import {
 } from '../../faults/index.js'
 import type { KabukiObject } from '../../kubernetes/apiserver/index.js'
 import { machineOf } from '../../runtime/actor/index.js'
-import type { ClusterActors } from '../cluster-info.js'
 import type { FaultDriver } from '../faults/fault-injector-driver.js'
+import type { ClusterActors } from '../read-only-cluster-views.js'
 import { formatApiTime } from '../root-api-client.js'
 import { FaultEvents } from './fault-events.js'
 

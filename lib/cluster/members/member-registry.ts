@@ -5,8 +5,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type EtcdRangeResponse, type EtcdTxnResponse, etcdMethods } from '../../store/etcd-storage/index.js'
-import { type ClusterRecord, type MembershipState, parseClusterRecord } from './cluster-record.js'
 import type { EtcdClient } from './etcd-client.js'
+import { type ClusterRecord, type MembershipState, parseClusterRecord } from './membership-record-and-join-rules.js'
 import { hasProcessExited, type MemberPresence } from './presence-lease.js'
 
 export interface MembershipSnapshot extends MembershipState {

@@ -10,6 +10,9 @@ import type { ClusterConfig } from '../../topology/index.js'
 import { type ClusterOptions, describeExternalEtcd } from '../cluster-options.js'
 import { type ClusterFacts, readFacts, writeFacts } from '../data-dir.js'
 import type { ClusterCredentials } from '../pki/credentials.js'
+import { candidateOf, type MemberStartup, sharedSettingsOf } from './describe-joining-process.js'
+import { EtcdClient } from './etcd-client.js'
+import { leaseSeconds, MemberRegistry, type MembershipSnapshot } from './member-registry.js'
 import {
   admitMember,
   type ClusterRecord,
@@ -18,10 +21,7 @@ import {
   type JoinResult,
   otherMembers,
   recordFormat
-} from './cluster-record.js'
-import { EtcdClient } from './etcd-client.js'
-import { candidateOf, type MemberStartup, sharedSettingsOf } from './join-candidate.js'
-import { leaseSeconds, MemberRegistry, type MembershipSnapshot } from './member-registry.js'
+} from './membership-record-and-join-rules.js'
 import { type MemberPresence, ownPresence } from './presence-lease.js'
 import { digestOf, keyDigest, loadStoredKeys, type MemberKeys, readCaDigest, readKeys, storeKeys } from './shared-cluster-keys.js'
 

@@ -7,7 +7,7 @@ import * as path from 'node:path'
 import type { ApiserverSettings } from '../../kubernetes/apiserver/index.js'
 import { type SharedKeys, sharedKeysFile } from '../pki/credentials.js'
 import { writeFileAtomically } from '../pki/pki.js'
-import { recordFormat } from './cluster-record.js'
+import { recordFormat } from './membership-record-and-join-rules.js'
 
 export interface MemberKeys extends SharedKeys {
   readonly format: number

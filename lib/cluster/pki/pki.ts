@@ -100,7 +100,7 @@ export interface ClientIdentity {
 export const issueClientCertificate = ({ authority }: Pki, { user, groups }: ClientIdentity, nowMs: number): CertificateAndKey =>
   makeLeaf(authority, { commonName: user, organizations: groups, hosts: [] }, validityPeriod(nowMs, leafDays))
 
-/** Returns a bearer token for a user and its groups. The API server checks it in `host-program-tokens.ts`. */
+/** Returns a bearer token for a user and its groups. The API server checks it in `tokens-for-programs-on-host.ts`. */
 export function programToken(signingKeyPem: string, { user, groups }: ClientIdentity): string {
   const text = `kabuki-program.${Buffer.from(JSON.stringify({ user, groups })).toString('base64url')}`
   return `${text}.${sign('sha256', Buffer.from(text), { key: signingKeyPem, dsaEncoding: 'ieee-p1363' }).toString('base64url')}`

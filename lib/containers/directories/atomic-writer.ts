@@ -8,7 +8,7 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { ignoreErrors } from './path-handle.js'
+import { ignoreErrors } from './descriptor-based-file-handle.js'
 
 const dataLink = '..data'
 

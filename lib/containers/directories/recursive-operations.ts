@@ -4,7 +4,7 @@
 import { randomUUID } from 'node:crypto'
 import * as fs from 'node:fs'
 import { setImmediate } from 'node:timers/promises'
-import { depthMax, ignoreErrors, PathHandle } from './path-handle.js'
+import { depthMax, ignoreErrors, PathHandle } from './descriptor-based-file-handle.js'
 
 const filesPerTurnMax = 256
 const blockBytes = 512

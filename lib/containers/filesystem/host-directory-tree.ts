@@ -8,7 +8,7 @@
 // belong to the user who runs kabuki, and never get a setuid bit.
 
 import * as fs from 'node:fs'
-import { isLinkForbidden } from './confined-links.js'
+import { isLinkForbidden } from './forbid-escaping-symlinks.js'
 import {
   depthMax,
   HostDirectory,

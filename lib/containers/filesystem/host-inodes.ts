@@ -5,7 +5,7 @@
 // checked on use, and files are opened with O_NOFOLLOW. Symlinks are resolved only within the container's own view.
 //
 // A directory could be swapped between the check and its use. That is prevented only where real containers write
-// (`pinned-directories.ts`).
+// (`symlink-safe-directory-paths.ts`).
 
 import * as fs from 'node:fs'
 import {
@@ -17,7 +17,7 @@ import {
   type LinkNode,
   type SpecialFileType
 } from './in-memory-filesystem.js'
-import { pinDirectory } from './pinned-directories.js'
+import { pinDirectory } from './symlink-safe-directory-paths.js'
 
 /** A file's attributes as containers see them. They may differ from those on the host's disk. */
 export interface InodeAttributes extends FileAccess {

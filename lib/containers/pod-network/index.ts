@@ -1,10 +1,10 @@
 // Generates the `ip` and `nft` commands for the network of real pods, and forwards their host ports.
 
-export { type ClientSocketsProtocol, clientSocketsPort } from './client-sockets.js'
+export { type ClientSocketsProtocol, clientSocketsPort } from './connect-from-network-namespaces.js'
 export { delayOf, type FaultedNetwork, faultRules } from './fault-rules.js'
-export { hostNetworkRules, type SocketCgroup } from './host-network.js'
 export { HostPorts } from './host-ports.js'
 export { type FaultedLink, LinkMap } from './link-fault-lookups.js'
+export { hostNetworkRules, type SocketCgroup } from './mark-host-network-connections.js'
 export { batchesOf, transactionsOf } from './nft.js'
 export {
   finalizeFrame,

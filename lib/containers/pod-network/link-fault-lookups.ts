@@ -5,7 +5,7 @@
 
 import { cidrContains, noPodTraffic, type PodTraffic } from '../../io/sockets/index.js'
 import { conditionBetween, isRejecting, type LinkCondition, type LinkEnd, outside } from '../../runtime/actor/index.js'
-import { hostNetworkMark } from './host-network.js'
+import { hostNetworkMark } from './mark-host-network-connections.js'
 import { type NftTable, nftRange, verdictMapRules } from './nft.js'
 
 export interface FaultedLinks {

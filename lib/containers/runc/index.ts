@@ -3,10 +3,10 @@
 
 export { hasKnownRaces, isReservedPath } from './confinement.js'
 export { type ContainerNotifications, RuncContainer, type RuncContainerArgs } from './container.js'
+export { PendingOperations } from './count-pending-operations.js'
 export { askRuncPort, relayImagePull } from './kubelet-request-forwarding.js'
 export { RuncContainers } from './machine-containers.js'
 export { buildOciSpec, execProcessOf, type OciMount, type OciProcess, type SpecInputs } from './oci-spec.js'
-export { PendingOperations } from './pending-operations.js'
 export * from './protocol.js'
 export { sigkill, signalNumber } from './signals.js'
 export { resolveUser } from './user.js'

@@ -19,7 +19,7 @@ import type {
   VolumeFiles
 } from '../../kubernetes/kubelet/index.js'
 import { ask, type Context, type Flow, type Outcome, open, type Ref, type Source, sleep } from '../../runtime/actor/index.js'
-import { type PodOnDisk, podDiskPort } from './pod-disk.js'
+import { type PodOnDisk, podDiskPort } from './pod-directories-protocol.js'
 import { type ContainerService, containerAddress, type RunningContainer, type VolumeService } from './protocol.js'
 
 export type ActorRuntimeContext = Pick<Context<unknown, never>, 'tell' | 'run' | 'nowMs' | 'port'>

@@ -3,7 +3,7 @@
 export { ActorRuntime, type ActorRuntimeContext, type ActorRuntimeOptions } from './actor-backed-container-runtime.js'
 export { LogBuffer, type LogLine, logBytesMax } from './log-buffer.js'
 export { LogStream } from './log-stream.js'
-export { LogWriter, type PodDiskProtocol, podDiskPort } from './pod-disk.js'
+export { LogWriter, type PodDiskProtocol, podDiskPort } from './pod-directories-protocol.js'
 export * from './protocol.js'
 export { RuncRuntime } from './runc-runtime.js'
 export { withTerminationMessage } from './termination-message.js'

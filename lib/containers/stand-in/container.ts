@@ -22,7 +22,7 @@ import { argvOf, type Image, imageOf, isFlow, type ModuleImage, type SocketReply
 import { modulePort } from '../js-module/index.js'
 import { LogBuffer, LogStream, LogWriter, reportedConfig, withTerminationMessage } from '../runtime/index.js'
 import { type ShellExit, type ShellFiles, shellPort } from '../shell/index.js'
-import { buildModuleRun, buildShellRun, setVolumes, toShellVolume } from './command-start-requests.js'
+import { buildModuleRun, buildShellRun, setVolumes, toShellVolume } from './build-shell-and-module-requests.js'
 import { CpuMeter } from './cpu-meter.js'
 import { containerCrypto } from './crypto.js'
 import { containerSystemFiles } from './etc-and-proc-files.js'

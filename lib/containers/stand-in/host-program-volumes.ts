@@ -6,7 +6,7 @@ import { ask, type Flow, type Ref } from '../../runtime/actor/index.js'
 import { setOwn } from '../../runtime/std/index.js'
 import type { ProgramImage } from '../host-program/index.js'
 import type { ShellProtocol } from '../shell/index.js'
-import { toShellVolume } from './command-start-requests.js'
+import { toShellVolume } from './build-shell-and-module-requests.js'
 
 const timeoutMs = 20_000
 

@@ -1,7 +1,7 @@
 // The container runtime whose containers are actors that run stand-in images.
 
+export { attachToLog } from './attach-to-log-output.js'
 export { type ContainerArgs, StandInContainer } from './container.js'
-export { attachToLog } from './log-attachment.js'
 export { StandInContainers, type StandInContainersOptions } from './machine-containers.js'
 export { MachineVolumes } from './machine-volumes.js'
 export {

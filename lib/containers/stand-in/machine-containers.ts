@@ -9,7 +9,7 @@ import { shellPort } from '../shell/index.js'
 import type { ContainerArgs } from './container.js'
 import { prepareHostProgram } from './host-program-setup.js'
 import { type MachineVolumes, volumesOwnedBy } from './machine-volumes.js'
-import { ModuleThreads, needsOwnThread, pauseTimeoutMs } from './pause-module-threads.js'
+import { ModuleThreads, needsOwnThread, pauseTimeoutMs } from './pause-threads-running-js-modules.js'
 import { type ContainerEvents, type ContainerProtocol, type ContainersProtocol, containerAddress, type ProcessSignal } from './protocol.js'
 import { type VisibleProcess, visibleProcessesOf } from './visible-processes.js'
 

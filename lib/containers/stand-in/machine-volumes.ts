@@ -15,7 +15,7 @@ import {
 } from '../../runtime/actor/index.js'
 import type { VolumeService } from '../runtime/index.js'
 import { type ShellProtocol, shellPort } from '../shell/index.js'
-import { toShellVolume } from './command-start-requests.js'
+import { toShellVolume } from './build-shell-and-module-requests.js'
 
 type VolumeRequest<K extends keyof VolumeService> = MessageBody<VolumeService, K>[0]
 type VolumeReply<K extends keyof VolumeService> = Flow<Reply<VolumeService, K> | Rejection>

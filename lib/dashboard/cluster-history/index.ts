@@ -2,4 +2,4 @@
 
 export { ClusterHistory, type EventRecord } from './cluster-history.js'
 export { decodeStoreEvent, ObjectRecorder } from './decode-store-events.js'
-export { formatObjectLine } from './object-trace-line.js'
+export { formatObjectLine } from './format-object-for-trace.js'

@@ -95,5 +95,5 @@ export {
 export { countFoldedMessages } from './sequence/folding.js'
 export type { ActorRow, FoldRow, MessageRow, SequenceRow } from './sequence/rows.js'
 export { buildSequence, type Sequence, type SequenceOptions } from './sequence/sequence.js'
-export { isClientPort } from './short-names.js'
+export { isClientPort } from './shorten-actor-names.js'
 export { isStuck, type WatchedResource, type Watcher, watchesAt } from './watches/watches.js'

@@ -6,9 +6,9 @@ import { firstLines } from '../../runtime/std/index.js'
 import { type Anomaly, findAnomalies, phaseMatchesReference } from './anomalies.js'
 import type { Reference } from './fault-free-reference.js'
 import type { Plan } from './fault-plan.js'
+import { type IdGeneralizer, idGeneralizerFor } from './group-similar-objects.js'
 import { type OracleName, type Symptom, symptomRanks } from './oracle.js'
 import type { RecordedRun } from './recorded-run.js'
-import { type IdGeneralizer, idGeneralizerFor } from './sibling-objects.js'
 
 export interface ConfirmationRuns {
   /** The run in which the anomaly first appeared. */

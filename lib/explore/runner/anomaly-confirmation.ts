@@ -14,8 +14,8 @@ import {
   type Reference,
   type StateDifference
 } from '../analysis/index.js'
-import type { LearnedReference } from './reference-learning.js'
-import type { RunSpec } from './run-record.js'
+import type { LearnedReference } from './learn-from-fault-free-runs.js'
+import type { RunSpec } from './run-recorder.js'
 
 export interface TrialRunner {
   /** Queues a run ahead of all plans that have not started. */

@@ -5,8 +5,8 @@
 // has passed.
 
 import { cacheableRuns, controlRunsNeeded, isReferenceCurrent, learnReference, type Reference } from '../analysis/index.js'
+import type { LateWrite, LearnedReference } from './learn-from-fault-free-runs.js'
 import type { CachedReference } from './reference-cache.js'
-import type { LateWrite, LearnedReference } from './reference-learning.js'
 import type { SearchContext } from './run-all-plans.js'
 
 type RunSearch = (learned: LearnedReference, isSerial: boolean, context: SearchContext) => Promise<LateWrite | undefined>

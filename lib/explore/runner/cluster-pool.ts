@@ -7,8 +7,8 @@ import { type PermissionReport, PermissionTracker } from '../analysis/index.js'
 import { ExploreError } from './explore-error.js'
 import { detectOverload, internalFailureError, isCausedByLoad } from './machine-overload-detection.js'
 import { ExploreWorker, type RunResult } from './operator-test-cluster.js'
-import type { SearchOptions } from './options.js'
-import type { RunSpec } from './run-record.js'
+import type { SearchOptions } from './options-progress-and-result.js'
+import type { RunSpec } from './run-recorder.js'
 
 export type JobPriority = 'first' | 'in-turn' | 'last'
 

@@ -22,12 +22,12 @@ import {
   type ReportedError,
   realTimeNotices
 } from '../analysis/index.js'
-import { runExploration } from './exploration.js'
 import { ExploreError } from './explore-error.js'
 import { writeFindingFiles } from './finding-files.js'
-import type { ExploreProgress } from './options.js'
+import type { ExploreProgress } from './options-progress-and-result.js'
 import { type ExploreStep, readWorkload, type Workload } from './read-workload.js'
 import { ReferenceCache } from './reference-cache.js'
+import { runExploration } from './run-exploration-phases.js'
 
 /** See docs/reference/explore.md for details on each option. */
 export interface ExploreOptions

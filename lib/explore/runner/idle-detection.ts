@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { RunningCluster } from '../../testing/index.js'
 import { findWaitEndMs, isBackgroundRequest, type RecordedStep } from '../analysis/index.js'
 import type { ClusterRecorder, RecorderPosition } from './cluster-recorder.js'
-import type { RunRecord } from './run-record.js'
+import type { RunRecord } from './run-recorder.js'
 import type { RunClock } from './skip-idle-time.js'
 
 export interface RunState {

@@ -5,11 +5,11 @@ import type { KubernetesObject, RuleHandle } from '../../testing/index.js'
 import { type DriftTarget, type Plan, type PlanKind, qualifiedResourceOf, stepsUser } from '../analysis/index.js'
 import { type ApiRuleOptions, addRule, addWriteRule, recordFiredAtRequest, staleCacheMs } from './fault-rules.js'
 import { waitUntilQuiet } from './idle-detection.js'
+import { passIdleTime, silenceWatches } from './idle-periods-and-silent-watches.js'
 import { runUpgrade } from './operator-upgrade.js'
 import { causeConflict, failRead, loseResponseWithLaggingWatch } from './request-faults.js'
 import { foregroundResources, type StepRunner } from './single-run-driver.js'
 import { waitUntilIdle } from './step-wait-durations.js'
-import { passIdleTime, silenceWatches } from './time-faults.js'
 import { deleteIfExists } from './workload-and-cleanup-steps.js'
 
 type RunFault = (runner: StepRunner, plan: Plan) => Promise<unknown>

@@ -6,8 +6,8 @@ import { type Program, type RunningCluster, type StartOptions, startCluster } fr
 import type { RecordedRun } from '../analysis/index.js'
 import { type Baseline, ClusterRecorder, fetchBaseline } from './cluster-recorder.js'
 import { faultRunners } from './inject-planned-faults.js'
-import type { SearchOptions } from './options.js'
-import type { RunSpec } from './run-record.js'
+import type { SearchOptions } from './options-progress-and-result.js'
+import type { RunSpec } from './run-recorder.js'
 import { type RunEnvironment, StepRunner } from './single-run-driver.js'
 
 export interface RunResult {

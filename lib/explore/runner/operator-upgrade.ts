@@ -7,7 +7,7 @@
 import type { Plan } from '../analysis/index.js'
 import { ExploreError } from './explore-error.js'
 import { waitUntilQuiet } from './idle-detection.js'
-import { hasActed } from './run-record.js'
+import { hasActed } from './run-recorder.js'
 import type { StepRunner } from './single-run-driver.js'
 import { startMsMin } from './step-wait-durations.js'
 

@@ -3,7 +3,7 @@
 import { matchesGlob } from '../../runtime/std/index.js'
 import { generatePlans, normalizeObjectName, outlineOf, type Plan, type RecordedRun, type Reference } from '../analysis/index.js'
 import { ExploreError } from './explore-error.js'
-import type { SearchOptions } from './options.js'
+import type { SearchOptions } from './options-progress-and-result.js'
 import type { SelectedPlans } from './run-all-plans.js'
 import { buildUpdatePlans, type UpdatePlan } from './updates/update-plans.js'
 

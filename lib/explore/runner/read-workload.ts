@@ -5,7 +5,7 @@ import * as path from 'node:path'
 import { flattenManifestLists, readDocuments } from '../../kubernetes/yaml/index.js'
 import { decodeTextFile } from '../../runtime/std/index.js'
 import type { KubernetesObject, RunningCluster } from '../../testing/index.js'
-import type { WorkloadStep } from './options.js'
+import type { WorkloadStep } from './options-progress-and-result.js'
 
 /** The path of a manifest file or folder, or a single step. */
 export type ExploreStep =

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type IdleWaitOptions, type RunState, waitUntilQuiet } from './idle-detection.js'
 import type { OperatorSupervisor } from './operator-supervisor.js'
-import { hasActed, type RunSpec } from './run-record.js'
+import { hasActed, type RunSpec } from './run-recorder.js'
 
 interface ActiveRun extends RunState {
   readonly spec: RunSpec

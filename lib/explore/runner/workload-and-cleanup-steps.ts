@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { ApiError, type Client, type KubernetesObject, type RunningCluster } from '../../testing/index.js'
 import { type RecordedStep, stepsUser } from '../analysis/index.js'
 import type { ClusterRecorder } from './cluster-recorder.js'
-import type { WorkloadStep } from './options.js'
+import type { WorkloadStep } from './options-progress-and-result.js'
 
 export interface RunStep extends Pick<RecordedStep, 'name' | 'role'> {
   apply(cluster: RunningCluster): unknown

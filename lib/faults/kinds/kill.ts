@@ -9,6 +9,7 @@ import { podWarnings, runtimeWarnings } from '../fault-limitation-warnings.js'
 import type { HostAction } from '../injector-backend-interface.js'
 import { formatLines } from '../message-formatting.js'
 import type { FaultTopology } from '../targets/topology.js'
+import { proxyWarnings } from './kube-proxy-warnings.js'
 import {
   addPodConditions,
   type ContainerFilter,
@@ -20,7 +21,6 @@ import {
   podsRejection,
   runningPodsOf
 } from './pod-faults.js'
-import { proxyWarnings } from './proxy-warnings.js'
 
 export interface KillOptions extends ContainerFilter {
   readonly stayDown?: boolean

@@ -6,6 +6,7 @@ import { addEffect } from '../down-and-paused-actors.js'
 import type { FaultKind } from '../fault-kind-definition.js'
 import type { HostAction } from '../injector-backend-interface.js'
 import { formatLines } from '../message-formatting.js'
+import { proxyWarnings } from './kube-proxy-warnings.js'
 import {
   addPodConditions,
   type ContainerFilter,
@@ -17,7 +18,6 @@ import {
   podsRejection,
   runningPodsOf
 } from './pod-faults.js'
-import { proxyWarnings } from './proxy-warnings.js'
 
 export const pause: FaultKind<'pause', ContainerFilter> = {
   name: 'pause',

@@ -25,7 +25,7 @@ import {
 import { SimulatedApiRules } from './api-rules.js'
 import { type PlannedMachine, type SimulatedClusterSpec, supervisorOf } from './cluster-spec.js'
 import { SimulatedComponentFaults } from './component-faults.js'
-import { corruptMemberLog, setDisks } from './disks.js'
+import { corruptMemberLog, setDisks } from './disk-faults.js'
 import { componentsOf, machinesOf } from './topology.js'
 import { deferFlow, runSteps } from './virtual-time-generator-runner.js'
 

@@ -5,8 +5,7 @@ export { AddressTable, addressTableBytes, loopback } from './address-table.js'
 export { allowHostPorts } from './allowed-host-ports.js'
 export { bind, type TryBind } from './bind.js'
 export { afterPartition, synTimeoutMs } from './connect-during-partition.js'
-export { publishExternalMachines } from './external-machines.js'
-export { encodeHeaders, readHeaderFields } from './header-encoding.js'
+export { publishExternalMachines } from './external-machines-with-link-faults.js'
 export { octetFirst, octetLast } from './host-addresses.js'
 export { connectionOptionsFor, type ExposedListener, serveOnHost } from './host-exposure.js'
 export { type ClaimedPort, claimProgramPort, holdUdpPort, isPortFree } from './host-port-reservations.js'
@@ -21,6 +20,7 @@ export {
   runOnHost,
   useRelay
 } from './host-relay.js'
+export { encodeHeaders, readHeaderFields } from './http-header-encoding.js'
 export { joinSockets, joinStreams, resetSocket } from './join-streams.js'
 export { assignmentName, bypassName, publishServerMachines, trafficName } from './link-fault-lookup.js'
 export { applyFaultsToDatagram, applyFaultsToOutgoing, type RouteConditions } from './link-faults.js'

@@ -7,7 +7,7 @@ import { joinHostPort, parseIp } from '../../runtime/std/index.js'
 import { linkConditionsOf, noFaults, type PortServices } from '../../runtime/threads/index.js'
 import { type Destination, noPodTraffic, type PodTraffic } from '../sockets/index.js'
 import type { AddressTable } from './address-table.js'
-import { findExternalMachine } from './external-machines.js'
+import { findExternalMachine } from './external-machines-with-link-faults.js'
 import { isInClaimableRange, isLocalhost } from './host-addresses.js'
 import { dropsAllTraffic, type RouteConditions } from './link-faults.js'
 

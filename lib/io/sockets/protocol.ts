@@ -9,7 +9,7 @@
 import type { PortKind } from '../../runtime/actor/index.js'
 import type { Firewall } from './firewall.js'
 import type { HeaderFields, OutgoingHeaders } from './header-fields.js'
-import type { AddressAssignment } from './pod-link-fault-data.js'
+import type { AddressAssignment } from './pod-addresses-for-link-faults.js'
 import type { NatUpdate } from './service-nat-rules.js'
 
 export const socketsPort: PortKind<SocketsProtocol> = { name: 'sockets' }

@@ -1,6 +1,6 @@
 // Exports the API server, which does no I/O itself: request handling, storage access, the watch cache and discovery.
 
-export type { ServiceRanges } from './admission/services/addresses.js'
+export type { ServiceRanges } from './admission/services/look-up-ranges-and-ips.js'
 export type { AuditDeliveryOptions } from './audit/event-queue.js'
 export { type AuditPolicy, parseAuditPolicy } from './audit/policy.js'
 export { type IssuerSettings, parseAuthenticationConfig } from './authentication/configuration.js'
@@ -14,8 +14,8 @@ export type { ConfiguredServer } from './remote/kubeconfig-webhook-client.js'
 export { ApiServer } from './server.js'
 export { type ApiServerStartupOptions, runApiServerStartup } from './startup.js'
 export { type EncryptedResources, parseEncryptionConfig } from './storage/encryption/configuration.js'
+export { discoverStores } from './storage/find-store-members.js'
 export { StoreClient } from './storage/store-client.js'
-export { discoverStores } from './storage/store-discovery.js'
 export type {
   KabukiApiRejection,
   KabukiApiRequest,

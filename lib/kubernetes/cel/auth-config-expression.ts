@@ -5,7 +5,7 @@
 // Every evaluation terminates. A failed evaluation returns an error, and never yields a user or a permission.
 
 import { getOwn } from '../../runtime/std/index.js'
-import { listOf, mapOf, type Type, types } from './checking/typing.js'
+import { listOf, mapOf, type Type, types } from './checking/static-datatype-definitions.js'
 import { compileExpression } from './compile.js'
 import { evaluationCostMax } from './cost-limits.js'
 import { untypedJsonToValue } from './schema/schemaless-json-to-value.js'

@@ -3,7 +3,7 @@
 import type { Gates } from '../feature-gates/index.js'
 import { type CheckedExpression, type MessageTypeLookup, typeCheck, type VariableTypes } from './checking/checker.js'
 import { validateLiterals } from './checking/literal-validation.js'
-import type { Type } from './checking/typing.js'
+import type { Type } from './checking/static-datatype-definitions.js'
 import { TypeTooComplexError } from './checking/unifier.js'
 import { estimateCost, type MaxSizeLookup } from './cost/estimator.js'
 import { compileProgram, type Program } from './interpreter/program.js'

@@ -6,7 +6,7 @@
 import { getOwn, setOwn } from '../../runtime/std/index.js'
 import type { Gates } from '../feature-gates/index.js'
 import { parseQuantity } from '../object/index.js'
-import { mapOf, type Type, types } from './checking/typing.js'
+import { mapOf, type Type, types } from './checking/static-datatype-definitions.js'
 import { type CompiledExpression, compileExpression } from './compile.js'
 import { evaluationCostMax } from './cost-limits.js'
 import { typesByName } from './library/index.js'

@@ -4,7 +4,7 @@
 export { AdmissionEnvironment } from './admission/environment.js'
 export { AdmissionEvaluator, type AdmissionVariables, BudgetExceeded } from './admission/evaluation.js'
 export { type AuthConfigExpression, compileAuthConfigExpression } from './auth-config-expression.js'
-export type { Type } from './checking/typing.js'
+export type { Type } from './checking/static-datatype-definitions.js'
 export type { CompiledExpression } from './compile.js'
 export { admissionCostMax, matchConditionsCostMax, objectCostMax } from './cost-limits.js'
 export { validateCrdRules } from './crd-rule-validation.js'

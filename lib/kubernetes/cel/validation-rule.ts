@@ -5,11 +5,11 @@
 
 import { defaultGates, type Gates } from '../feature-gates/index.js'
 import { type FieldError, field } from '../object/index.js'
-import { optionalOf } from './checking/typing.js'
+import { optionalOf } from './checking/static-datatype-definitions.js'
 import { type CompiledExpression, type CompileOptions, compileExpression } from './compile.js'
 import { evaluationCostMax, messageBytesMax } from './cost-limits.js'
 import { parseFieldPath } from './field-path.js'
-import { declarationOf, maxSizeAtPath, requestBytesMax } from './schema/declaration.js'
+import { declarationOf, maxSizeAtPath, requestBytesMax } from './schema/derive-datatype-and-size-limits.js'
 import type { RuleSchema, ValidationRuleSpec } from './schema/json-schema.js'
 import { jsonToValue } from './schema/json-to-value.js'
 import { CostExceeded, CostMeter } from './values/cost-meter.js'

@@ -37,7 +37,7 @@ import { type Feature, type Gates, gatesOf } from '../feature-gates/index.js'
 import { type ApiObject, objectKey } from '../object/index.js'
 import { RestMapper } from './discovery.js'
 import type { ControllerOptions } from './options.js'
-import { ProblemTracker } from './problem-tracker.js'
+import { ProblemTracker } from './report-blocked-controllers.js'
 
 export interface ControllerDefinition {
   readonly name: string // The name of the controller's actor and the source of its events, such as `replicaset-controller`.

@@ -36,8 +36,8 @@ import { serviceAccountController } from './service-account/service-account.js'
 import { serviceAccountTokenController } from './service-account/service-account-token.js'
 import { serviceCidrController } from './services/service-cidr.js'
 import { statefulSetController } from './stateful-set/stateful-set.js'
+import { volumeAttacher } from './storage/attach-detach-controller.js'
 import { volumeBinder } from './storage/binder.js'
-import { volumeAttacher } from './storage/csi-attacher.js'
 import { ephemeralVolumeController } from './storage/ephemeral-volume.js'
 import { volumeExpander } from './storage/expander.js'
 import { storageProtectionController } from './storage/protection.js'
@@ -97,6 +97,6 @@ export const selectControllers = (requested: readonly string[]): ControllerSelec
 export const findController = (name: string): ControllerDefinition | undefined => controllers.find(controller => controller.name === name)
 
 export { type ControllerDefinition, ControllerScope, type ReconcileResult } from './controller-framework.js'
-export { createScopeState, type ScopeState, scopeHandlers } from './controller-wakeup-handlers.js'
 export { type ControllerManagerConfig, LeaderElectedControllers } from './leader-elected-controllers.js'
 export { type ControllerOptions, controllerDefaults } from './options.js'
+export { createScopeState, type ScopeState, scopeHandlers } from './wake-controller-on-messages.js'

@@ -18,7 +18,7 @@ import type {
 } from '../kinds/index.js'
 import { semanticEqual } from '../object/index.js'
 import { AllocationError } from './allocation-error.js'
-import { configurationOf, nodeSelectorOf } from './allocation-result.js'
+import { configurationOf, nodeSelectorOf } from './build-config-and-node-selector.js'
 import { type CapacityAmounts, CapacityLedger, consumptionOf, type DevicesInUse } from './capacity-ledger.js'
 import type { DevicePool, PoolDevice } from './pools.js'
 import { matchesRequest } from './selectors.js'

@@ -4,8 +4,8 @@
 import type { SocketAddress } from '../../io/sockets/index.js'
 import { ask, type Context, type Flow, type Ref } from '../../runtime/actor/index.js'
 import { type ConnectionRoute, toHostDestination } from './connection-route.js'
-import { peerFailuresMax, peerTimeoutMs } from './limits.js'
-import { rotate, UnresponsivePeers } from './peer-selection.js'
+import { rotate, UnresponsivePeers } from './round-robin-over-responsive-servers.js'
+import { peerFailuresMax, peerTimeoutMs } from './timeouts-and-failure-limits.js'
 
 interface ApiBackend {
   /** The server replies to `reach` once its cache has caught up with the given revision, so revision 0 serves as a health check. */

@@ -8,9 +8,9 @@ import { type Listener, type SocketAddress, socketsPort } from '../../io/sockets
 import { ask, type Context, type Flow } from '../../runtime/actor/index.js'
 import { joinHostPort } from '../../runtime/std/index.js'
 import { ListenerGate, ruleName, type ServiceListener } from '../proxy/index.js'
-import { peerFailuresMax, peerTimeoutMs, portTimeoutMs } from './limits.js'
-import type { FabricNodes } from './node-directory.js'
-import type { ProxyReports } from './proxy-listener-reports.js'
+import type { FabricNodes } from './find-node-by-address.js'
+import type { ProxyReports } from './listeners-reported-by-kube-proxies.js'
+import { peerFailuresMax, peerTimeoutMs, portTimeoutMs } from './timeouts-and-failure-limits.js'
 
 /** The addresses of the API and of the dashboard, which do not depend on any Service. */
 interface FixedAddresses {

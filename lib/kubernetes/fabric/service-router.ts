@@ -9,11 +9,11 @@
 import { ask, type Context, type Flow, machineOf } from '../../runtime/actor/index.js'
 import { addressHash, type DnsRoutes, type ProxiedConnection } from '../proxy/index.js'
 import type { ConnectionRoute, IncomingConnection } from './connection-route.js'
-import { peerFailuresMax, peerTimeoutMs } from './limits.js'
+import type { FabricNode, FabricNodes } from './find-node-by-address.js'
 import type { ListenerReconciler } from './listener-reconciler.js'
-import type { FabricNode, FabricNodes } from './node-directory.js'
+import type { ProxyReports } from './listeners-reported-by-kube-proxies.js'
 import { type BuiltInDns, startDnsServer } from './on-demand-servers.js'
-import type { ProxyReports } from './proxy-listener-reports.js'
+import { peerFailuresMax, peerTimeoutMs } from './timeouts-and-failure-limits.js'
 
 interface ServiceRouterDependencies {
   readonly ctx: Context<unknown>

@@ -11,8 +11,8 @@ export type {
   Problem
 } from './cluster-status.js'
 export type { ComponentState } from './component-problems.js'
-export { versionHint } from './disabled-feature-hint.js'
 export { externalNodesOf } from './external-nodes.js'
 export { describeLinks } from './link-fault-descriptions.js'
 export { containerHealth, type Health, type HealthLevel, healthOf } from './object-health.js'
 export { buildOwnershipGraph, createOwnershipNode, isWorkload, type OwnershipNode, worstHealthOf } from './ownership-tree.js'
+export { versionHint } from './suggest-newer-kubernetes-version.js'

@@ -8,7 +8,7 @@
 
 import { type GateName, type Gates, gatedFields } from '../feature-gates/index.js'
 import { type ApiObject, type Schemas, schemaIndexer, visitMarked } from '../object/index.js'
-import type { Container, PodSpec } from './core/pod-spec.js'
+import type { Container, PodSpec } from './core/pod-spec-interfaces.js'
 import type { Kind } from './kind.js'
 
 const gatedFieldIndexOf = schemaIndexer((_, declaration) => gatedFields.get(declaration))

@@ -58,10 +58,10 @@ export { type Node, type NodeSpec, type NodeStatus, nodeKind, type Taint } from 
 export { type PersistentVolume, persistentVolumeKind, type SecretReference } from './core/persistent-volume.js'
 export { type PersistentVolumeClaim, storageClassNameOf } from './core/persistent-volume-claim.js'
 export { podKind } from './core/pod.js'
-export { validateBinding, validateBoundAnnotations } from './core/pod-binding.js'
+export { validateBinding, validateBoundAnnotations } from './core/pod-binding-validation.js'
 export { defaultTolerations } from './core/pod-defaults.js'
-export type * from './core/pod-spec.js'
-export type * from './core/pod-status.js'
+export type * from './core/pod-spec-interfaces.js'
+export type * from './core/pod-status-interfaces.js'
 export type { ReplicationController } from './core/replication-controller.js'
 export { type ResourceQuota, resourceQuotaKind } from './core/resource-quota.js'
 export { mayRestartAll, restartsAll, shouldRestart } from './core/restart-policy.js'
@@ -85,6 +85,18 @@ export type { NetworkPolicy } from './networking/network-policy.js'
 export { type ServiceCIDR, serviceCIDRKind } from './networking/service-cidr.js'
 export { type RuntimeClass, runtimeClassKind } from './node/runtime-class.js'
 export { type PodDisruptionBudget, type PodDisruptionBudgetStatus, podDisruptionBudgetKind } from './policy/pod-disruption-budget.js'
+export {
+  beforeCreate,
+  beforeStatusUpdate,
+  beforeSubresourceUpdate,
+  beforeUpdate,
+  selectableFields,
+  toScale,
+  type UpdateValidationOptions,
+  validateScale,
+  warningsOf,
+  wipeSystemFields
+} from './prepare-and-validate-writes.js'
 export type { Binding, RoleRef, Subject } from './rbac/binding.js'
 export { type ClusterRole, clusterRoleKind } from './rbac/cluster-role.js'
 export { clusterRoleBindingKind } from './rbac/cluster-role-binding.js'
@@ -107,16 +119,4 @@ export { type StorageClass, standardStorageClass, storageClassKind } from './sto
 export type { VolumeAttachment } from './storage/volume-attachment.js'
 export type { VolumeAttributesClass } from './storage/volume-attributes-class.js'
 export type { StorageVersionMigration } from './storagemigration/storage-version-migration.js'
-export {
-  beforeCreate,
-  beforeStatusUpdate,
-  beforeSubresourceUpdate,
-  beforeUpdate,
-  selectableFields,
-  toScale,
-  type UpdateValidationOptions,
-  validateScale,
-  warningsOf,
-  wipeSystemFields
-} from './strategy.js'
 export { checkDomainPath } from './validation.js'

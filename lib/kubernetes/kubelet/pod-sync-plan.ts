@@ -23,7 +23,7 @@ import {
   type PodView,
   viewOf,
   willRestart
-} from './container-view.js'
+} from './container-state-snapshot.js'
 
 export interface PodPlan {
   readonly start: readonly Container[]

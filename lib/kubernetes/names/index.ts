@@ -175,11 +175,6 @@ export const subresourceBodyKinds = {
   tokenRequests: namespacedKind('authentication.k8s.io/v1', 'TokenRequest', '')
 } as const satisfies Readonly<Record<string, KindNames>>
 
-export { dnsActor, dnsReplacedAnnotation, dnsSliceManager, dnsUser } from './dns.js'
-export { providedNodeIpAnnotation, uninitializedTaint } from './external-cloud-provider.js'
-export { type KabukiPlural, kabukiGroup, kabukiGroupVersion, kabukiResourceNames } from './kabuki-api-group.js'
-export { isHeldByOtherMember, memberName, memberOf } from './member-machine-names.js'
-export { clusterDnsIndex, defaultServiceCidrName, serviceRangeFinalizer, serviceRangeReady } from './reserved-service-addresses.js'
 export {
   isKabukiNodeName,
   isStandIn,
@@ -188,4 +183,9 @@ export {
   standInSettingsMap,
   standInTaint,
   standInTaintedMarker
-} from './stand-in-node-labels.js'
+} from './built-in-node-label-and-taint.js'
+export { dnsActor, dnsReplacedAnnotation, dnsSliceManager, dnsUser } from './dns-server-names.js'
+export { providedNodeIpAnnotation, uninitializedTaint } from './external-cloud-provider.js'
+export { type KabukiPlural, kabukiGroup, kabukiGroupVersion, kabukiResourceNames } from './kabuki-api-group.js'
+export { isHeldByOtherMember, memberName, memberOf } from './member-machine-names.js'
+export { clusterDnsIndex, defaultServiceCidrName, serviceRangeFinalizer, serviceRangeReady } from './reserved-service-addresses.js'

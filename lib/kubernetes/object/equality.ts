@@ -2,11 +2,11 @@
 //
 // Upstream compares Go values, where an empty list or map equals a missing one, but a pointer to an empty struct does
 // not. For example, `namespaceSelector: {}` selects all namespaces. Maps and structs look the same in JSON, so the
-// schema is used to distinguish them before any comparison. Decoding drops empty maps (`schema-nodes.ts`), and
+// schema is used to distinguish them before any comparison. Decoding drops empty maps (`decoders-for-schema-validation.ts`), and
 // storing fills in non-pointer structs (`zero-values.ts`). A `{}` that appears in only one of two such objects is therefore a
 // real difference.
 
-import { deepEqual, isMap, setOwn, shallowCopy } from './json-values-and-metadata.js'
+import { deepEqual, isMap, setOwn, shallowCopy } from './compare-clone-and-validate-metadata.js'
 import { parseQuantity } from './quantity.js'
 import type { Schemas } from './schema.js'
 import { indexAt, type SchemaIndex, schemaIndexer } from './schema-index.js'

@@ -3,7 +3,7 @@
 //
 // Paths are strings in upstream's format, such as `spec.containers[0].name` or `metadata.labels[a/b]`.
 
-import { writeJson } from './exact-json.js'
+import { writeJson } from './json-with-big-integers.js'
 import type { StatusCause } from './status-errors.js'
 
 export interface FieldError {

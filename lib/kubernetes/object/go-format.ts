@@ -1,6 +1,6 @@
 // Formats JSON values like Go's fmt package, for upstream messages that contain values such as `map[name:web]`.
 
-import { writeJson } from './exact-json.js'
+import { writeJson } from './json-with-big-integers.js'
 
 /** Formats a value like Go's `%v`. */
 export function goText(value: unknown): string {

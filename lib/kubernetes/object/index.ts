@@ -1,24 +1,6 @@
 // Pure code that all API objects share: metadata, selectors, quantities, patches, errors and tables.
 
 export type * from './api-object.js'
-export { findCondition, isConditionTrue, removeCondition, setCondition } from './conditions.js'
-export { ConfigReader } from './config-reader.js'
-export { formatConversionError } from './conversion-error.js'
-export { isCustomResource } from './custom-resource-detection.js'
-export { applyDelta, deltaOf, excerptOf } from './delta.js'
-export { findDuplicateFields, mayHaveDuplicates, strictErrorsInOrder } from './duplicate-json-keys.js'
-export { age, humanDuration } from './duration.js'
-export { sameMap, sameQuantities, sameQuantity, semanticEqual, withSpellingOf } from './equality.js'
-export { readJson, writeJson } from './exact-json.js'
-export type { FieldError } from './field-errors.js'
-export * as field from './field-errors.js'
-export { emptyFieldSelector, exactField, type FieldSelector, matchesFields, parseFieldSelector } from './field-selector.js'
-export { generateName, nameAlphabet, safeEncode } from './generate-name.js'
-export { goText, goType } from './go-format.js'
-export { narrowInt64 } from './int64.js'
-export { checkJsonObject, parseJson } from './json-errors.js'
-export { JsonMembers } from './json-member-index.js'
-export { type JsonPath, parseJsonPath } from './json-path.js'
 export {
   apiVersionOf,
   carryOverMetadata,
@@ -36,7 +18,24 @@ export {
   validateMetadataUpdate,
   validateNames,
   withSortedKeys
-} from './json-values-and-metadata.js'
+} from './compare-clone-and-validate-metadata.js'
+export { findCondition, isConditionTrue, removeCondition, setCondition } from './conditions.js'
+export { isCustomResource } from './custom-resource-detection.js'
+export { applyDelta, deltaOf, excerptOf } from './delta.js'
+export { findDuplicateFields, mayHaveDuplicates, strictErrorsInOrder } from './duplicate-json-keys.js'
+export { sameMap, sameQuantities, sameQuantity, semanticEqual, withSpellingOf } from './equality.js'
+export type { FieldError } from './field-errors.js'
+export * as field from './field-errors.js'
+export { emptyFieldSelector, exactField, type FieldSelector, matchesFields, parseFieldSelector } from './field-selector.js'
+export { age, humanDuration } from './format-duration.js'
+export { formatConversionError } from './format-unstructured-decoding-error.js'
+export { generateName, nameAlphabet, safeEncode } from './generate-name.js'
+export { goText, goType } from './go-format.js'
+export { narrowInt64 } from './int64.js'
+export { checkJsonObject, parseJson } from './json-errors.js'
+export { JsonMembers } from './json-member-index.js'
+export { type JsonPath, parseJsonPath } from './json-path.js'
+export { readJson, writeJson } from './json-with-big-integers.js'
 export { everyMap, JsonWriter, type MapIndex, mapsOf } from './json-writer.js'
 export { adaptLabelErrors, adaptLabelMessage } from './label-error-messages.js'
 export {
@@ -74,6 +73,7 @@ export { evictionOf, isDrained } from './node-drain.js'
 export { controllerOf, controllerReference, hasOwnerOrDeletionState, isControlledBy } from './owner-references.js'
 export { applyJsonPatch, applyMergePatch, applyStrategicMergePatch, type PatchResult } from './patch/index.js'
 export * from './quantity.js'
+export { ConfigReader } from './read-and-validate-config-fields.js'
 export type { Schema, Schemas } from './schema.js'
 export { schemaIndexer, visitMarked } from './schema-index.js'
 export {
@@ -107,5 +107,5 @@ export {
   type SchemaValidator,
   strictErrorText,
   unknownFieldText
-} from './validate-schema.js'
+} from './validate-against-schema.js'
 export { withoutNulls, withZeros } from './zero-values.js'

@@ -1,7 +1,7 @@
 // Explains why a text is not JSON, or not a JSON object. The messages match Go's encoding/json, because upstream's
 // responses contain them.
 
-import { readJson } from './exact-json.js'
+import { readJson } from './json-with-big-integers.js'
 import { checkSizeLimits, nestingMax } from './size-limits.js'
 
 const objectType = 'map[string]interface {}'

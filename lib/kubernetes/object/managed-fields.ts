@@ -6,9 +6,9 @@
 // that identify an object have no owner.
 
 import type { ApiObject, ManagedFieldsEntry, ObjectMeta } from './api-object.js'
+import { deepEqual, setOwn, shallowCopy } from './compare-clone-and-validate-metadata.js'
 import { semanticEqual } from './equality.js'
 import { addError, at, child, type FieldError, invalid, tooLong } from './field-errors.js'
-import { deepEqual, setOwn, shallowCopy } from './json-values-and-metadata.js'
 import { byteLength } from './name-validation.js'
 import type { Schemas } from './schema.js'
 import {

@@ -5,7 +5,7 @@
 // longer are removed. Changing a field that another manager owns is a conflict. The inputs are never modified.
 
 import type { ApiObject, ManagedFieldsEntry } from './api-object.js'
-import { deepEqual } from './json-values-and-metadata.js'
+import { deepEqual } from './compare-clone-and-validate-metadata.js'
 import {
   changesOf,
   entryOf,

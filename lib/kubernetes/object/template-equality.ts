@@ -4,8 +4,8 @@
 // releases, and the raw JSON in a ControllerRevision. The little schema information that they need is therefore listed
 // here, and a test checks it against every field of the schema.
 
+import { isMap } from './compare-clone-and-validate-metadata.js'
 import { sameQuantity, semanticEqual } from './equality.js'
-import { isMap } from './json-values-and-metadata.js'
 
 /** The zero values of the non-pointer Go fields that a valid template may omit, keyed by `parent.field`. */
 const zeros = new Map<string, unknown>([

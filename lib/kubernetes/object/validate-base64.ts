@@ -1,6 +1,6 @@
 // Validates and canonicalizes base64 like Go's encoding/base64: it is padded, uses the standard alphabet, and line breaks are ignored.
 
-import type { CanonicalResult } from './canonical-string-result.js'
+import type { CanonicalResult } from './result-of-normalizing-string.js'
 
 const canonicalPattern = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/][AQgw]==|[A-Za-z0-9+/]{2}[AEIMQUYcgkosw048]=)?$/
 const alphabet = /[A-Za-z0-9+/]/

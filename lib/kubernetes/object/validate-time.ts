@@ -3,7 +3,7 @@
 //
 // The error messages are those of Go's time.Parse, which name the layout and the text that did not match it.
 
-import type { CanonicalResult } from './canonical-string-result.js'
+import type { CanonicalResult } from './result-of-normalizing-string.js'
 
 export type TimePrecision = 'seconds' | 'micros'
 

@@ -5,7 +5,7 @@
 // Objects are therefore stored with their zero values and sent to clients as stored. Go's decoder treats a null as an
 // absent field. Here, the code that parses an object removes the nulls, so no other code sees them.
 
-import { shallowCopy } from './json-values-and-metadata.js'
+import { shallowCopy } from './compare-clone-and-validate-metadata.js'
 import type { Schema, Schemas } from './schema.js'
 
 type Struct = Record<string, unknown>

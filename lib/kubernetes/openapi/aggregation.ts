@@ -1,7 +1,7 @@
 // Merges the paths of an aggregated API server into our OpenAPI v2 document (kube-openapi, pkg/aggregator).
 
 import { getOwn } from '../../runtime/std/index.js'
-import type { Json } from './model.js'
+import type { Json } from './named-schema-with-descriptions.js'
 
 const definitionPrefix = '#/definitions/'
 

@@ -5,9 +5,9 @@
 
 import type { Schema } from '../object/index.js'
 import type { SwaggerFragment } from './aggregation.js'
-import { patchModel, patchTypes, selectServedOperations } from './documents.js'
-import { type DocumentedKind, type Json, type Model, type Models, reachableModels } from './model.js'
+import { type DocumentedKind, type Json, type Model, type Models, reachableModels } from './named-schema-with-descriptions.js'
 import type { Operation } from './operation.js'
+import { patchModel, patchTypes, selectServedOperations } from './shared-by-v2-and-v3.js'
 import { buildSwagger } from './version-2.js'
 import { buildDocuments } from './version-3.js'
 

@@ -10,9 +10,9 @@ export {
   operationsFromTemplate,
   swaggerFragmentOf
 } from './custom-kinds.js'
-export { selectServedOperations } from './documents.js'
-export { type Json, type Model, type Models, reachableModels } from './model.js'
+export { type Json, type Model, type Models, reachableModels } from './named-schema-with-descriptions.js'
 export type { Method, Operation } from './operation.js'
 export { OpenApiEncoder } from './protobuf.js'
+export { selectServedOperations } from './shared-by-v2-and-v3.js'
 export { buildSwagger } from './version-2.js'
 export { buildDocuments, buildIndex, documentOf } from './version-3.js'

@@ -1,5 +1,6 @@
 // Builds the OpenAPI v2 document, a single document for all group versions that older clients use.
 
+import { type DocumentedKind, type Json, type Models, reachableModels } from './named-schema-with-descriptions.js'
 import {
   type Dialect,
   groupVersionKinds,
@@ -13,8 +14,7 @@ import {
   type ServedOperation,
   schemaOfClass,
   tagOf
-} from './documents.js'
-import { type DocumentedKind, type Json, type Models, reachableModels } from './model.js'
+} from './shared-by-v2-and-v3.js'
 
 export function buildSwagger(models: Models, operations: readonly ServedOperation[], kinds: readonly DocumentedKind[]): Json {
   const gvks = groupVersionKinds(kinds)

@@ -3,6 +3,8 @@
 // kubectl reads them for `explain`, to find out whether a PATCH accepts `fieldValidation`, and to compute strategic
 // merge patches.
 
+import { type DocumentedKind, type Json, type Model, type Models, reachableModels } from './named-schema-with-descriptions.js'
+import type { Parameter } from './operation.js'
 import {
   type Dialect,
   type GroupVersionKind,
@@ -17,9 +19,7 @@ import {
   type ServedOperation,
   schemaOfClass,
   tagOf
-} from './documents.js'
-import { type DocumentedKind, type Json, type Model, type Models, reachableModels } from './model.js'
-import type { Parameter } from './operation.js'
+} from './shared-by-v2-and-v3.js'
 
 /** Returns the documents, keyed by a name such as `api/v1` or `apis/apps/v1`. */
 export function buildDocuments(

@@ -4,7 +4,7 @@ import type { Destination, Listener, SocketAddress, Transport } from '../../io/s
 import type { Service } from '../kinds/index.js'
 import { Balancer, type ProxyMode } from './balancer.js'
 import { DecisionLog, type ProxyExplanation, ruleFilterOf } from './decision-log.js'
-import { type ReportedListener, reportedListener } from './dns-routes.js'
+import { type ReportedListener, reportedListener } from './route-connections-to-kube-dns.js'
 import { explainUnproxied, type ProxyRule, ruleName } from './service-routing-rules.js'
 
 export interface ProxiedConnection {

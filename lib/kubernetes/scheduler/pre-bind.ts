@@ -1,8 +1,8 @@
 // The PreBind step writes a pod's volume and device bindings before the pod itself is bound.
 
 import type { Flow } from '../../runtime/actor/index.js'
-import type { BindDecision } from './decision.js'
 import { type BinderContext, bindDevices } from './dra/device-binder.js'
+import type { BindDecision } from './scheduling-attempt-result.js'
 import { bindVolumes } from './volumes/volume-binder.js'
 
 /** Returns upstream's error message if the pod cannot be bound. */

@@ -10,15 +10,6 @@ import type { Gates } from '../feature-gates/index.js'
 import type { Node, Pod } from '../kinds/index.js'
 import { Cluster } from './cache/cluster.js'
 import { defaultProfile, defaultSchedulerName, type SchedulerProfile } from './config/profile.js'
-import type {
-  BindDecision,
-  ExtenderNodesRequest,
-  ExtenderVictimsRequest,
-  FailedDecision,
-  SchedulingDecision,
-  UnschedulableDecision
-} from './decision.js'
-import { claimToFree, reserveDevices } from './device-decisions.js'
 import { defaultBindingTimeoutMs } from './dra/binding-conditions.js'
 import { Batches } from './equivalent-pod-batches.js'
 import type { ExtenderResult } from './extenders/extender.js'
@@ -29,6 +20,15 @@ import { type ClusterEvent, type Plugin, PluginError } from './framework/plugin.
 import { type PodInfo, podInfo, uidOf } from './framework/pod-info.js'
 import { findVictims, type Preemption, type PreemptionCandidate, preempt } from './preemption.js'
 import { type BackOffLimits, type QueuedPod, SchedulingQueue } from './queue.js'
+import { claimToFree, reserveDevices } from './reserve-or-free-devices.js'
+import type {
+  BindDecision,
+  ExtenderNodesRequest,
+  ExtenderVictimsRequest,
+  FailedDecision,
+  SchedulingDecision,
+  UnschedulableDecision
+} from './scheduling-attempt-result.js'
 import type { VolumeChoice } from './volumes/storage-cache.js'
 
 export interface SchedulerOptions {

@@ -2,7 +2,7 @@
 // resources (pkg/apis/core/helper/qos).
 
 import { compareQuantities, parseQuantity, type Quantity } from '../object/index.js'
-import type { PodLike, PodSpecLike, ResourceAmounts } from './partial-objects.js'
+import type { PodLike, PodSpecLike, ResourceAmounts } from './object-fields-affecting-usage.js'
 
 export type QosClass = 'Guaranteed' | 'Burstable' | 'BestEffort'
 

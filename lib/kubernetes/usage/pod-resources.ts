@@ -1,7 +1,7 @@
 // Computes the total requests and limits of a pod's containers, like k8s.io/component-helpers/resource.
 
 import { addQuantities, compareQuantities, parseQuantity, type Quantity } from '../object/index.js'
-import type { PodSpecLike, ResourceAmounts } from './partial-objects.js'
+import type { PodSpecLike, ResourceAmounts } from './object-fields-affecting-usage.js'
 
 type Sums = Map<string, Quantity>
 type Container = PodSpecLike['containers'][number]

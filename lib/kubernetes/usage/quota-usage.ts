@@ -10,7 +10,7 @@ import type {
   ResourceAmounts,
   ScopeRequirement,
   ServiceLike
-} from './partial-objects.js'
+} from './object-fields-affecting-usage.js'
 import { storedQosClass } from './pod-qos.js'
 import { podLimits, podRequests } from './pod-resources.js'
 

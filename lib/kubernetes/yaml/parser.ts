@@ -6,8 +6,8 @@
 // rejects files that go-yaml accepts.
 
 import { nestingMax, valuesMax } from '../object/index.js'
-import type { YamlDialect } from './cursor.js'
 import { YamlError } from './error.js'
+import type { YamlDialect } from './read-scalars-from-text.js'
 import { Scanner, type Token } from './scanner.js'
 
 export interface ScalarNode {

@@ -6,8 +6,8 @@
 // A key is recognized only at its colon, so the tokens after a possible key are buffered for at most one line and 1,024
 // characters.
 
-import { isSeparator, YamlCursor, type YamlDialect } from './cursor.js'
 import { YamlError } from './error.js'
+import { isSeparator, YamlCursor, type YamlDialect } from './read-scalars-from-text.js'
 
 type Indicator = '[' | ']' | '{' | '}' | ',' | '-' | '?' | ':' | '---' | '...'
 

@@ -6,9 +6,9 @@
 import { Document, type Tags, visit } from 'yaml'
 import { escapeForYaml } from '../../runtime/std/index.js'
 import { checkSizeLimits, nestingMax, setOwn } from '../object/index.js'
-import type { YamlDialect } from './cursor.js'
 import { YamlError } from './error.js'
 import { type AliasNode, type CollectionNode, parseYamlTrees, type ScalarNode, type YamlNode } from './parser.js'
+import type { YamlDialect } from './read-scalars-from-text.js'
 import { resolveScalar, type ScalarValue } from './scalar.js'
 
 export interface YamlDocument {

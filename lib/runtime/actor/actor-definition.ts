@@ -2,7 +2,7 @@
 //
 // An actor is a plain value with a protocol, a function that creates its initial state, and synchronous handlers. One
 // call of a handler is a turn. A handler does no I/O itself, but records effects, such as messages to send. The cell
-// (`cell.ts`) calls the handlers and collects the effects as data. A host then performs them, on worker threads
+// (`actor-cell.ts`) calls the handlers and collects the effects as data. A host then performs them, on worker threads
 // (lib/runtime/threads) or in virtual time (lib/runtime/sim).
 //
 // See docs/internals/actor-model.md for what is and is not guaranteed about ordering, delivery, failures and exits.

@@ -5,8 +5,8 @@
 // reads some of them.
 
 import type { Random } from '../std/index.js'
+import type { Cell } from './actor-cell.js'
 import type { Clock, DeferredReply, Flow, FlowHandle, HandlerContext, PortKind, SpawnOptions } from './actor-definition.js'
-import type { Cell } from './cell.js'
 import { type ActorFacts, type AnyActor, machineOf } from './envelope.js'
 import type { FlowRun } from './pending-deadlines.js'
 

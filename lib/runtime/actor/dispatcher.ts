@@ -11,10 +11,10 @@
 // - Only one turn runs at a time.
 // - The notification of an actor's exit arrives after all messages that the actor sent.
 
+import { Cell } from './actor-cell.js'
 import type { Clock } from './actor-definition.js'
-import { ActorEntry, ActorQueue, type ActorQueueNode, WakeupQueue } from './actor-entry.js'
-import { Cell } from './cell.js'
 import { type ActorMetrics, createPort, type DispatcherCounters, type DispatcherHost, type TurnTrigger } from './dispatcher-host.js'
+import { ActorEntry, ActorQueue, type ActorQueueNode, WakeupQueue } from './dispatcher-state-per-actor.js'
 import { type AnyActor, downNotice, type Effect, type Envelope, isPort, type SpawnEffect } from './envelope.js'
 import { EnvelopeRouter, type RouterOwner } from './envelope-router.js'
 import { exitNotifications } from './exit-notifications.js'

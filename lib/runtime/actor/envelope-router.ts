@@ -5,8 +5,8 @@
 // reply are counted as dead letters.
 
 import type { Failure } from './actor-definition.js'
-import type { ActorEntry } from './actor-entry.js'
 import type { DispatcherCounters, DispatcherHost } from './dispatcher-host.js'
+import type { ActorEntry } from './dispatcher-state-per-actor.js'
 import { downNotice, type Envelope, failureFor, isPort, ownerOf } from './envelope.js'
 
 /** The methods of the dispatcher that the router calls. */

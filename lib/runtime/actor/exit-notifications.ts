@@ -1,7 +1,7 @@
 // Builds the notifications that other actors receive when an actor exits, in the order in which they are sent. It does no I/O.
 
 import type { Failure } from './actor-definition.js'
-import type { ActorEntry } from './actor-entry.js'
+import type { ActorEntry } from './dispatcher-state-per-actor.js'
 import { downNotice, type Effect, type Envelope, failureFor, isPort } from './envelope.js'
 
 export function exitNotifications(entry: ActorEntry, reason: string): Envelope[] {

@@ -2,9 +2,9 @@
 //
 // The activity is computed on demand, so it adds no cost to a turn. Paused actors do nothing, so they are not counted.
 
+import type { Cell } from './actor-cell.js'
 import type { ActorDetails, Delay } from './actor-definition.js'
-import type { ActorEntry } from './actor-entry.js'
-import type { Cell } from './cell.js'
+import type { ActorEntry } from './dispatcher-state-per-actor.js'
 import { isPort } from './envelope.js'
 import type { Clocks, Wait } from './pending-deadlines.js'
 

@@ -1,6 +1,7 @@
 // The core of the actor runtime, which worker threads and the simulator share. It defines what an actor is, and
 // contains the cell, the dispatcher and streams. No other code calls an actor's handlers.
 
+export { Cell } from './actor-cell.js'
 export {
   type Actor,
   type ActorDetails,
@@ -27,16 +28,6 @@ export {
   type StreamBatch
 } from './actor-definition.js'
 export {
-  addConditions,
-  allOthers,
-  conditionBetween,
-  type LinkEnd,
-  outside,
-  type TrafficRule,
-  worstCondition
-} from './address-link-faults.js'
-export { Cell } from './cell.js'
-export {
   corruptByte,
   type DiskCondition,
   type FileChunk,
@@ -62,7 +53,6 @@ export {
   ownerOf,
   type SpawnEffect
 } from './envelope.js'
-export { ask, delay, failIndefinitely, isFlow, open, propagateFailure, reject, sleep, waitForCredit } from './flow.js'
 export { type Activity, type BriefWait, busyActivity } from './idle-detection.js'
 export {
   failureDetectionMs,
@@ -74,6 +64,26 @@ export {
   reorderDelayFactor
 } from './link-condition.js'
 export { type ClockCondition, type ClockSettings, clockSettingsOf } from './machine-clock.js'
-export { type JoinProtocol, ParallelFlows } from './parallel-flows.js'
+export {
+  addConditions,
+  allOthers,
+  conditionBetween,
+  type LinkEnd,
+  outside,
+  type TrafficRule,
+  worstCondition
+} from './network-faults-between-addresses.js'
+export {
+  ask,
+  delay,
+  failIndefinitely,
+  isFlow,
+  open,
+  propagateFailure,
+  reject,
+  sleep,
+  waitForCredit
+} from './operations-generators-wait-for.js'
 export { definePort, rejectOnThrow } from './port.js'
-export { type CrashHistory, decideRestart, emptyCrashHistory, type RestartPolicy, restartPolicyDefault } from './supervision.js'
+export { type CrashHistory, decideRestart, emptyCrashHistory, type RestartPolicy, restartPolicyDefault } from './restart-policy.js'
+export { type JoinProtocol, ParallelFlows } from './run-generators-concurrently.js'

@@ -8,8 +8,8 @@
 // their durations.
 
 import { getOwn } from '../std/index.js'
-import type { ActorEntry, WakeupQueue } from './actor-entry.js'
-import type { Cell } from './cell.js'
+import type { Cell } from './actor-cell.js'
+import type { ActorEntry, WakeupQueue } from './dispatcher-state-per-actor.js'
 import { machineOf } from './envelope.js'
 import type { Clocks } from './pending-deadlines.js'
 

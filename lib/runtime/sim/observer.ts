@@ -10,10 +10,10 @@ import {
   summarizeMessage,
   type TraceRecord
 } from '../trace/index.js'
-import { describeWorldChange, isHarmful } from './describe-world-change.js'
+import type { WorldChange } from './apply-and-heal-faults.js'
+import { describeWorldChange, isHarmful } from './describe-fault-or-repair.js'
 import type { SimThread } from './thread.js'
 import type { World } from './world.js'
-import type { WorldChange } from './world-change.js'
 
 export interface WorldObserver {
   record(record: TraceRecord): void

@@ -20,7 +20,7 @@ import { forkSeed, integerBelow, LinkedQueue, type Random, seededRandom, unlink 
 import { SimClient } from './client.js'
 import { SimClock } from './clock.js'
 import { type DiskOptions, diskDefaults } from './disk.js'
-import type { Interceptor } from './effect-interceptor.js'
+import type { Interceptor } from './fault-injection-hooks.js'
 import { SimMachine } from './machine.js'
 import { deepFreeze, freezeOrCopy } from './message-isolation.js'
 import { type NetworkOptions, networkDefaults, SimNetwork } from './network.js'

@@ -8,7 +8,6 @@ export { crc32c } from './crc32c.js'
 export { type DerValue, derTags, readDer } from './der.js'
 export { formatDuration, parseDuration } from './duration.js'
 export { toPrintable, toPrintableLine } from './escape-control-characters.js'
-export { endOfJsonString, escapeForYaml, percentDecode, percentEncode } from './escaping.js'
 export { matchesGlob } from './glob.js'
 export { goDurationMs, parseGoDuration } from './go-duration.js'
 export { Heap, type HeapMember } from './heap.js'
@@ -29,11 +28,11 @@ export {
   parseIpRange,
   splitHostPort
 } from './ip.js'
+export { isWithin } from './is-path-within-folder.js'
 export { LinkedQueue, type LinkedQueueNode, unlink } from './linked-queue.js'
 export { addToMultimap, binarySearch } from './lists.js'
 export { lzCompress, lzDecompress } from './lz77.js'
 export { getOwn, setOwn } from './own-keys.js'
-export { isWithin } from './paths.js'
 export { formatPem, type PemBlock, readPem } from './pem.js'
 export {
   DurationHistogram,
@@ -48,4 +47,5 @@ export { allocateReleasable } from './releasable-bytes.js'
 export { newSha256, sha256 } from './sha256.js'
 export { decodeTextFile, decodeTextStrictly, detectEncoding } from './text-file-encoding.js'
 export { firstLines, firstNames, formatCount, formatWrappedList, truncateToWidth, wrapText } from './text-layout.js'
+export { endOfJsonString, escapeForYaml, percentDecode, percentEncode } from './url-json-yaml-escapes.js'
 export { decodeUtf8 } from './utf8.js'

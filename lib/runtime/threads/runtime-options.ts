@@ -1,6 +1,6 @@
 // The options for starting a runtime, including where to load its actors and ports from, and its limits.
 
-import type { PortTable } from './port-services.js'
+import type { PortTable } from './services-for-io-actors.js'
 import type { ActorCatalog } from './worker.js'
 
 export interface HeapLimits {

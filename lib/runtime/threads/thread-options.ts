@@ -3,7 +3,7 @@
 import type { AnyActor } from '../actor/index.js'
 import type { ClusterClock } from './clocks/cluster-clock.js'
 import type { ThreadDirectory, ThreadExitReason } from './control-protocol.js'
-import type { PortTable } from './port-services.js'
+import type { PortTable } from './services-for-io-actors.js'
 import type { TraceSetup } from './trace/archive.js'
 
 export interface ThreadOptions {

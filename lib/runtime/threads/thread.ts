@@ -18,7 +18,7 @@ import {
   type SpawnEffect
 } from '../actor/index.js'
 import { type Random, seededRandom } from '../std/index.js'
-import { TurnGuard } from './between-turn-checks.js'
+import { TurnGuard } from './check-pause-exit-and-memory.js'
 import type { ClusterClock } from './clocks/cluster-clock.js'
 import { WakeupTimer } from './clocks/wakeup-timer.js'
 import {
@@ -32,10 +32,10 @@ import {
 import type { Journal } from './disk/journal.js'
 import { Journals } from './disk/journals.js'
 import type { LinkSide } from './links/link.js'
+import { UnsendableQueue } from './links/messages-that-failed-encoding.js'
 import { type NetworkEvents, ThreadNetwork } from './links/network.js'
 import type { NetworkFaults } from './links/network-faults.js'
-import { UnsendableQueue } from './links/unsendable-queue.js'
-import type { PortServices } from './port-services.js'
+import type { PortServices } from './services-for-io-actors.js'
 import { SpinWait } from './spin-wait.js'
 import { StartupBuffer } from './startup-buffer.js'
 import type { ThreadOptions } from './thread-options.js'

@@ -23,5 +23,5 @@ export type {
 } from './record.js'
 export { redactSecret } from './redact-secrets.js'
 export { matchesSearchTerms, parseSearchTerms } from './search-terms.js'
-export { streamOf } from './stream-number.js'
+export { streamOf } from './stream-number-of-message.js'
 export { parseWatchEventSummary, type WatchEventSummary } from './watch-event-summary.js'

@@ -12,7 +12,7 @@ import { selectControllers } from '../../kubernetes/controllers/index.js'
 import { kubernetesVersions, versionedResourceName } from '../../kubernetes/feature-gates/index.js'
 import { buildTopology, defaultClusterConfig, simulatedEnvironment } from '../../topology/index.js'
 import { type ClusterActors, type RunListener, runSeedRequest, type SeedRequest, type SeedResponse } from '../../workloads/index.js'
-import { wireCopy } from './message-codec-copy.js'
+import { wireCopy } from './copy-message-through-codec.js'
 import { schemasUrl } from './module-urls.js'
 
 if (!existsSync(schemasUrl)) throw new Error(`${fileURLToPath(schemasUrl)} is missing: \`npm run build\` makes it`)

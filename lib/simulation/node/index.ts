@@ -2,7 +2,7 @@
 
 export { type GuidedSearchResult, guidedRunsPerSeedDefault, guidedSearch, shrinkSteps } from './guided-search.js'
 export { seedModuleUrlOf, seedPoolUrl, systemSeedModuleUrlOf } from './module-urls.js'
-export { stagedRunner } from './staged-seed-runner.js'
+export { stagedRunner } from './run-seeds-in-two-stages.js'
 
 /** The experiment host loads every actor, so it is imported lazily, only by commands that run an experiment. */
 export const loadSimulatedExperiment = () => import('./run-chaos-experiment.js')

@@ -2,7 +2,7 @@
 
 import { load } from '../../../actors/catalog.js'
 import { type RunListener, runSeedRequest, type SeedRequest, type SeedResponse } from '../../workloads/index.js'
-import { wireCopy } from './message-codec-copy.js'
+import { wireCopy } from './copy-message-through-codec.js'
 
 const store = await load('store')
 

@@ -7,7 +7,7 @@ import { parseSteps, type StoryLine } from '../../user-actors/fault-steps/index.
 import { type CompiledModule, loadSystem, type RunFailure, type Strike, simulate } from '../../user-actors/index.js'
 import { createPlanRunner, type PlanResult, type SearchPlan } from '../../user-actors/search/index.js'
 import type { RunListener, RunOptions, RunVerdict } from '../../workloads/index.js'
-import { TurnWatchdog } from './turn-watchdog.js'
+import { TurnWatchdog } from './abort-stuck-handler.js'
 
 export interface HandlerCoverage {
   /** The handlers that this thread ran for the first time, if any. */

@@ -11,11 +11,11 @@ import { type GrpcConnectOptions, grpcClientPort } from '../../io/grpc-client/in
 import { ask, type Context, type Flow, failIndefinitely, type Outcome, Rejection, reject, sleep } from '../../runtime/actor/index.js'
 import { ProtobufCodec, type ProtobufDescriptor } from '../../runtime/protobuf/index.js'
 import { formatRestoredMessage, type StorageProtocol } from '../storage/index.js'
-import { isMemberFailure, isTimeout, toStorageRejection } from './error-translation.js'
 import { KeyPrefix } from './key-prefix.js'
 import { type Call, checkPermissions, type VerificationFailure, verifyMember } from './member-verification.js'
 import { type EtcdHeader, isKeyField } from './messages.js'
 import { ObservedHistory } from './restore-detection.js'
+import { isMemberFailure, isTimeout, toStorageRejection } from './translate-errors.js'
 
 export interface EtcdConfig {
   readonly servers: readonly string[]

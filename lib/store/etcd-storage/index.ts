@@ -3,9 +3,9 @@
 
 export { compactionLoop } from './compactor.js'
 export { EtcdConnection, type EtcdContext, type EtcdStorageArgs, requireLeader, startTimeoutsMs } from './connection.js'
-export { isMemberFailure } from './error-translation.js'
 export { KeyPrefix } from './key-prefix.js'
 export { type Call as EtcdCall, type VerificationFailure, verifyAtStartup } from './member-verification.js'
 export { type EtcdHeader, type EtcdRangeResponse, type EtcdTxnResponse, etcdMethods, isKeyField } from './messages.js'
-export { EtcdTranslator } from './translation.js'
+export { isMemberFailure } from './translate-errors.js'
+export { EtcdTranslator } from './translate-requests-and-responses.js'
 export { EtcdWatches } from './watches.js'

@@ -5,11 +5,11 @@
 // only to root, so the version is optional.
 
 import type { Failure, Flow, Outcome } from '../../runtime/actor/index.js'
-import { isTimeout, isTlsFailure, toStorageRejection } from './error-translation.js'
 import { everyKey, type KeyPrefix } from './key-prefix.js'
 import { type EtcdRangeResponse, type EtcdStatusResponse, etcdMethods } from './messages.js'
 import { matchesSeenEvent, ObservedHistory } from './restore-detection.js'
 import { checkEtcdVersion } from './supported-versions.js'
+import { isTimeout, isTlsFailure, toStorageRejection } from './translate-errors.js'
 
 /** Sends one request to the member that is being verified. */
 export type Call = <T>(method: string, request: object) => Flow<Outcome<T>>

@@ -23,11 +23,11 @@ import {
 import type { ProtobufDescriptor } from '../../runtime/protobuf/index.js'
 import type { StorageProtocol, StoreWatch, StoreWatchBatch } from '../storage/index.js'
 import type { EtcdConnection, EtcdContext, EtcdMember } from './connection.js'
-import { toStorageRejection } from './error-translation.js'
 import { everyKey } from './key-prefix.js'
 import { type EtcdWatchResponse, etcdMethods } from './messages.js'
 import { hasReliableProgress, keepsDeletionsAtCompaction } from './supported-versions.js'
-import type { EtcdTranslator } from './translation.js'
+import { toStorageRejection } from './translate-errors.js'
+import type { EtcdTranslator } from './translate-requests-and-responses.js'
 
 /** Upstream sends progress requests at the same interval while a reader is waiting. */
 const progressIntervalMs = 100

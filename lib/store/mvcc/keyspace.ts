@@ -10,10 +10,10 @@
 // must still see it.
 
 import sortedBtree from 'sorted-btree'
+import { unpackedValueBytesOf, ValueShrinker, valueBytesOf, withOwnValue } from './compress-values-in-memory.js'
 import { unbounded } from './key.js'
 import { isTombstone, type KeyValue, tombstone } from './key-value.js'
 import { buildRangeResult, keysNeededFor, type RangeQuery, type RangeResult } from './range-query.js'
-import { unpackedValueBytesOf, ValueShrinker, valueBytesOf, withOwnValue } from './value-shrinker.js'
 
 /** The approximate cost of a version in addition to its key and value, both in memory and in an etcd database. */
 const versionOverheadBytes = 128

@@ -18,7 +18,7 @@ import { type Failure, failed, type KeyValue } from './key-value.js'
 import { Keyspace } from './keyspace.js'
 import { Leases, leaseTtlSecondsMax } from './lease.js'
 import type { RangeQuery, RangeResult } from './range-query.js'
-import { evaluateCompare, txnOpsMaxDefault, validateTxnOps } from './txn.js'
+import { evaluateCompare, txnOpsMaxDefault, validateTxnOps } from './validate-transactions-and-evaluate-compares.js'
 
 export interface MvccOptions {
   /** The maximum number of compares, and of operations in each branch of a transaction. It must be the same on every member. */

@@ -21,10 +21,10 @@ import type { Auth } from '../auth/index.js'
 import { type Alarm, alarmTypes } from './alarm.js'
 import { type AuthCapture, captureAuth, readRole, readUser, writeRole, writeUser } from './auth-codec.js'
 import { ByteReader, ByteWriter, createKeyCache } from './byte-reader-writer.js'
+import { borrowValue, valueBytesOf } from './compress-values-in-memory.js'
 import { unbounded } from './key.js'
 import { type KeyValue, tombstone } from './key-value.js'
 import { Mvcc, type MvccOptions } from './mvcc.js'
-import { borrowValue, valueBytesOf } from './value-shrinker.js'
 
 const formatVersion = 4
 const chunkBytesMin = 1 << 20

@@ -14,12 +14,12 @@
 // has no credit, and `resume` later. While `needsCatchUp` is true, call `take` again in a separate turn.
 
 import { assert } from '../../runtime/std/index.js'
+import { valueBytesOf } from './compress-values-in-memory.js'
 import { rangeContains } from './key.js'
 import type { Event, KeyValue } from './key-value.js'
 import { lowerBound } from './keyspace.js'
 import type { Mvcc } from './mvcc.js'
 import { RangeIndex } from './range-index.js'
-import { valueBytesOf } from './value-shrinker.js'
 import { eventOf, type Watcher, WatcherGroup, type WatchRequest } from './watcher-group.js'
 
 export interface WatchLimits {

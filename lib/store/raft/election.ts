@@ -8,10 +8,10 @@
 //   counted separately.
 // - Learners also respond to vote requests, because they may have been promoted without knowing it yet.
 
-import type { RaftCore } from './core.js'
 import { votersOf } from './membership.js'
 import type { CommittedPosition, VoteRequest, VoteResponse } from './message.js'
 import { voteResult } from './quorum.js'
+import type { RaftCore } from './state-and-role-transitions.js'
 
 const campaignIdRange = 2 ** 48
 

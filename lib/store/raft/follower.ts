@@ -4,8 +4,8 @@
 // a committed entry.
 
 import { assert } from '../../runtime/std/index.js'
-import type { RaftCore } from './core.js'
 import type { Append, Heartbeat, InstallSnapshot, ReadIndexResponse } from './message.js'
+import type { RaftCore } from './state-and-role-transitions.js'
 
 /** Called for a message from the leader of the current term. It ends any campaign and resets the election timer. */
 export function recordLeaderContact(core: RaftCore, leader: string): void {

@@ -1,7 +1,6 @@
 // This module implements the Raft replicated log as a pure state machine. It depends only on lib/runtime/std.
 
 export { defaultLimits, type LeaseReads, type RaftConfig, type RaftLimits } from './config.js'
-export type { PersistedRaftState } from './core.js'
 export {
   type ChangeKind,
   type ConfigChange,
@@ -22,3 +21,4 @@ export type { AppliedChange } from './membership-change.js'
 export type * from './message.js'
 export { majority, reachedByMajority, type VoteResult, voteResult } from './quorum.js'
 export { type ProposalResult, Raft, type Ready } from './raft.js'
+export type { PersistedRaftState } from './state-and-role-transitions.js'

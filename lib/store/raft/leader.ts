@@ -9,12 +9,12 @@
 // outgoing and the incoming voters (Raft §6).
 
 import { assert } from '../../runtime/std/index.js'
-import type { RaftCore } from './core.js'
 import { entryBytes } from './log.js'
 import type { Append, AppendResponse, HeartbeatResponse, ReadIndexRequest } from './message.js'
 import type { Progress } from './progress.js'
 import { majority, reachedByMajority, voteResult } from './quorum.js'
 import type { ReadRequest } from './read-index.js'
+import type { RaftCore } from './state-and-role-transitions.js'
 
 export function tickLeader(core: RaftCore): void {
   const { electionTicks, heartbeatTicks } = core.settings

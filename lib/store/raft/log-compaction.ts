@@ -7,9 +7,9 @@
 // Only entries that this member has applied are dropped, so safety does not depend on every member really having them.
 
 import { assert } from '../../runtime/std/index.js'
-import type { RaftCore } from './core.js'
 import { membersOf } from './membership.js'
 import type { SnapshotMeta } from './message.js'
+import type { RaftCore } from './state-and-role-transitions.js'
 
 /** Drops the entries that every member has. Call this after a `Ready` has been processed. */
 export function compactFullyReplicated(core: RaftCore): void {

@@ -9,7 +9,7 @@
 // 1. A member whose log contains e(k+1) counts votes and acknowledgements using C(k) or later. A leader proposes a
 //    change only after it has applied all earlier changes and committed an entry in its own term, so e(k+1) exists only
 //    if e(k) is committed. Every member that has e(k+1) knows this, from the append that carried it or, after a
-//    restart, from its log (`core.ts`). It does not campaign until it has applied the changes that it knows to be
+//    restart, from its log (`state-and-role-transitions.ts`). It does not campaign until it has applied the changes that it knows to be
 //    committed (`election.ts`).
 //
 // 2. Every quorum of C(k) overlaps every quorum of C(k+1). If they differ by one member, any two majorities overlap. A
@@ -39,7 +39,6 @@
 // possible.
 
 import { assert } from '../../runtime/std/index.js'
-import type { RaftCore } from './core.js'
 import { broadcastCommit, confirmReads, maybeCommit, maybeSendTimeoutNow } from './leader.js'
 import {
   type ConfigChange,
@@ -55,6 +54,7 @@ import {
 } from './membership.js'
 import type { Entry } from './message.js'
 import { Progress } from './progress.js'
+import type { RaftCore } from './state-and-role-transitions.js'
 
 /**
  * The interval between leadership transfer attempts, in election timeouts. A failed attempt blocks proposals for one

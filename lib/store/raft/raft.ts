@@ -35,7 +35,6 @@
 
 import { assert } from '../../runtime/std/index.js'
 import type { RaftConfig } from './config.js'
-import { type PersistedRaftState, RaftCore, type ReadState } from './core.js'
 import {
   campaign,
   canCampaign,
@@ -45,7 +44,6 @@ import {
   scheduleEarlyElection,
   tickElection
 } from './election.js'
-import { type ElectionDetails, electionDetailsOf } from './election-details.js'
 import { forwardReads, hasReadsToForward } from './follower.js'
 import { addRead, flush, handleOwnLogSaved, hasMessagesToFlush, idleLeaderTicks, tickLeader } from './leader.js'
 import { compactFullyReplicated, compactToSnapshot } from './log-compaction.js'
@@ -61,6 +59,8 @@ import {
   validateChangeProposal
 } from './membership-change.js'
 import type { CommittedPosition, Entry, HardState, Message, Snapshot, SnapshotMeta } from './message.js'
+import { type ElectionDetails, electionDetailsOf } from './report-election-progress.js'
+import { type PersistedRaftState, RaftCore, type ReadState } from './state-and-role-transitions.js'
 import { type RaftStatus, statusOf } from './status.js'
 import { step } from './step.js'
 

@@ -1,8 +1,8 @@
 // Reports a Raft member's state to the application. A leader also reports the progress of its followers.
 
-import type { RaftCore, Role } from './core.js'
 import type { Membership } from './membership.js'
 import type { ProgressState } from './progress.js'
+import type { RaftCore, Role } from './state-and-role-transitions.js'
 
 export interface PeerStatus {
   readonly id: string

@@ -4,11 +4,11 @@
 // sender has joined (Raft §6). Responses are accepted only from known peers.
 
 import { unreachable } from '../../runtime/std/index.js'
-import type { RaftCore } from './core.js'
 import { commitHintOf, handleTimeoutNow, handleVoteRequest, handleVoteResponse } from './election.js'
 import { acknowledge, handleAppend, handleHeartbeat, handleReadIndexResponse, handleSnapshot, recordLeaderContact } from './follower.js'
 import { handleAppendResponse, handleHeartbeatResponse, handleReadIndexRequest } from './leader.js'
 import type { Message } from './message.js'
+import type { RaftCore } from './state-and-role-transitions.js'
 
 export function step(core: RaftCore, message: Message): void {
   if (message.to !== core.id || message.from === core.id || (requiresKnownPeer(message) && !core.isPeer(message.from))) return

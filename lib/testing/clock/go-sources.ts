@@ -1,6 +1,6 @@
 // The Go code that makes a program follow a cluster's clock: files that are added to the standard library, and lines that are changed in it.
 //
-// lib/cluster/control/clock-follower-connection.ts describes the protocol. Without a cluster, both offsets stay 0 and the program behaves as usual.
+// lib/cluster/control/connect-program-to-clock.ts describes the protocol. Without a cluster, both offsets stay 0 and the program behaves as usual.
 
 /**
  * The Go releases that the overlay works with, which are those that the Go project supports. The code below uses

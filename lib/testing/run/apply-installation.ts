@@ -1,6 +1,6 @@
 // Applies an installation to a cluster. It points the webhooks at the program, and binds the roles to the program's group.
 
-import { applyPrerequisite } from '../apply-prerequisite.js'
+import { applyPrerequisite } from '../apply-object-others-depend-on.js'
 import { ApiError, type Client, type KubernetesObject } from '../client.js'
 import { hasKindIn, webhookKinds } from './installed-kinds.js'
 import type { RoleGrant } from './operator-roles.js'

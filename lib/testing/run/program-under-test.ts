@@ -12,8 +12,8 @@ import { type ProcessExit, ProcessGroup, ProcessGuard } from '../../io/process/n
 import type { BoundRole } from './apply-installation.js'
 import { hostNetwork, type ProgramNetwork, podMountPrefix, restoreEnvArgs } from './linux-namespaces.js'
 import { ephemeralPortFirst, listeningPortsOf } from './listening-ports.js'
-import { checkOptions, type OptionTypes } from './options.js'
 import { type ClockHost, ProgramClock } from './program-clock.js'
+import { checkOptions, type OptionTypes } from './validate-options.js'
 import { type WebhookBackend, type WebhookRelay, webhookPortDefault } from './webhook-relay.js'
 
 export interface ReplicaOptions {

@@ -9,10 +9,10 @@ import type { Client } from '../client.js'
 import type { Account } from '../user-kubeconfigs.js'
 import { install, webhooksOf } from './apply-installation.js'
 import { createIsolatedNetwork, hostNetwork } from './linux-namespaces.js'
-import { checkOptions, type OptionTypes } from './options.js'
 import { Program, type Programs, type ReplicaOptions, replicaOptionTypes } from './program-under-test.js'
 import { type InstallOptions, readInstallation } from './read-installation.js'
 import { freeLeases } from './release-leases.js'
+import { checkOptions, type OptionTypes } from './validate-options.js'
 import { WebhookRelay, webhookFolder } from './webhook-relay.js'
 
 export interface RunOptions extends InstallOptions, ReplicaOptions {

@@ -12,7 +12,7 @@ import {
 } from '../../kubernetes/object/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
 import type { Client, KubernetesObject } from '../entry-point/index.js'
-import { hasKind, isRecord } from './definition.js'
+import { hasKind, isRecord } from './validate-exported-controller.js'
 
 type Kind = Parameters<Client['get']>[0]
 export type ObjectName = Parameters<Client['get']>[1]

@@ -12,7 +12,7 @@ import { type Flow, isFlow } from '../../runtime/actor/index.js'
 import type { Client, Controller } from '../entry-point/index.js'
 import { type CompiledModule, copyPlainData, ModuleInstance, rules } from '../index.js'
 import { ControllerClient, type ObjectName } from './client.js'
-import { isRecord, validateController } from './definition.js'
+import { isRecord, validateController } from './validate-exported-controller.js'
 
 const methods = ['get', 'list', 'create', 'apply', 'update', 'updateStatus', 'delete'] as const satisfies readonly (keyof Client)[]
 /**

@@ -2,7 +2,7 @@
 // controller-runtime, and every name here must stay compatible.
 // biome-ignore-all lint/suspicious/noExplicitAny: what an object holds depends on its kind, which the caller knows.
 
-import type { Flow } from './contract.js'
+import type { Flow } from './public-actor-api.js'
 
 /** Defines a controller. Make it the default export of the file that you pass to `kabuki controller add`. */
 export const defineController = (controller: Controller): Controller => controller

@@ -2,10 +2,10 @@
 // test/user-actors/entry-point.test.ts lists them.
 
 import { Rejection as Declined } from '../../runtime/actor/index.js'
-import type { Actor, Address, Answer, Body, Flow, Outcome, Refusal, System } from './contract.js'
+import type { Actor, Address, Answer, Body, Flow, Outcome, Refusal, System } from './public-actor-api.js'
 
-export type { Actor, Address, Context, Facts, Flow, Outcome, Refusal, System } from './contract.js'
 export { type Client, type Controller, defineController, type KubernetesObject } from './controller.js'
+export type { Actor, Address, Context, Facts, Flow, Outcome, Refusal, System } from './public-actor-api.js'
 
 /** Defines a system. Make it the default export of the file that you pass to `kabuki sim`, `kabuki run` or `kabuki playground`. */
 export const defineSystem = (system: System): System => system

@@ -2,7 +2,7 @@
 
 import { type LoadedSystem, type SimulateOptions, type SupervisorFactory, simulate } from '../index.js'
 import { rolesOf } from './actor-roles.js'
-import { PlanGuide } from './plan-fault-chooser.js'
+import { PlanGuide } from './choose-faults-from-plan.js'
 import type { PlanResult, SearchPlan } from './search-plan.js'
 
 export function createPlanRunner(

@@ -6,9 +6,9 @@
 
 import { integerBelow, pick, type Random, seededRandom } from '../../runtime/std/index.js'
 import { type ActionName, isMessageAction } from '../fault-steps/index.js'
-import { anySendPrefix } from './event-classes.js'
+import { RuleTargets } from './choose-events-to-target.js'
 import type { SearchBounds } from './fault-bounds.js'
-import { RuleTargets } from './rule-targets.js'
+import { anySendPrefix } from './group-similar-events.js'
 import { type PlanResult, releaseTriggers, type SearchPlan, type SearchRule } from './search-plan.js'
 import { type FaultProfileName, faultProfiles, type SearchStrategy, strategies } from './strategies.js'
 import { pickWeighted } from './weighted-choice.js'

@@ -14,8 +14,8 @@ import { machineOf } from '../../runtime/actor/index.js'
 import { Runtime, TraceMerger } from '../../runtime/threads/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import { type LoadedSystem, RunChecker, type RunVerdict, restartPolicy, turnTimeoutMessage, turnTimeoutMs } from '../index.js'
-import { allocateCallsMemory, readCurrentCall } from './active-handler-table.js'
 import { type LoggedRunEvent, RunEventLog } from './event-log.js'
+import { allocateCallsMemory, readCurrentCall } from './track-running-handlers.js'
 import { type SystemWorkerConfig, workerConfigKey } from './worker-config.js'
 
 export interface ThreadsRunOptions {

@@ -6,8 +6,8 @@ import type { AnyActor } from '../../runtime/actor/index.js'
 import { immediatePort, runWorker, type ThreadListener } from '../../runtime/threads/index.js'
 import { type ActorReport, actorNameOf, loadSystem, wrapUserActor } from '../index.js'
 import { importCompiled } from '../node/index.js'
-import { createCallWriter } from './active-handler-table.js'
 import { RunEventLog } from './event-log.js'
+import { createCallWriter } from './track-running-handlers.js'
 import { type SystemWorkerConfig, workerConfigKey } from './worker-config.js'
 
 const { compiled, place: logOptions, calls } = getEnvironmentData(workerConfigKey) as SystemWorkerConfig

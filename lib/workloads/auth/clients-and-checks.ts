@@ -14,7 +14,7 @@ import { type PendingResult, rootMachine, type World } from '../../runtime/sim/i
 import { forkSeed, type Random, seededRandom } from '../../runtime/std/index.js'
 import type { RunControl } from '../store/client.js'
 import type { StoreEventName } from '../store/coverage-events.js'
-import type { FeatureRun, FeatureVerdict } from '../store/feature-test-interface.js'
+import type { FeatureRun, FeatureVerdict } from '../store/interface-for-testing-features.js'
 import type { StoreRunConfig } from '../store/run-config.js'
 import type { StoreHistoryRecorder } from '../store-history-recorder.js'
 import { AuthRecorder, authKeyPrefixes, rootUser } from './auth-recorder.js'

@@ -4,8 +4,8 @@ import { type ApiClient, type Resource, resources } from '../../kubernetes/clien
 import type { ApiObject } from '../../kubernetes/object/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
 import type { ClusterState } from './convergence.js'
+import { type PolicyState, policyResources, type UserCustomKind } from './crds-quotas-and-roles.js'
 import { managedKinds } from './managed-kinds/index.js'
-import { type PolicyState, policyResources, type UserCustomKind } from './policy-objects.js'
 import type { ClusterHistory } from './store-change-history.js'
 
 export const apiTimeoutMs = 5_000

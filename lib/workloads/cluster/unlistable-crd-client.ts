@@ -8,7 +8,7 @@ import { type ApiClient, isAlreadyExists, type Resource, resources } from '../..
 import { type Flow, sleep } from '../../runtime/actor/index.js'
 import type { Random } from '../../runtime/std/index.js'
 import type { RunControl } from '../store/client.js'
-import { policyResources } from './policy-objects.js'
+import { policyResources } from './crds-quotas-and-roles.js'
 
 const group = 'unreadable.kabuki.dev'
 const pauseMsMax = 1_000

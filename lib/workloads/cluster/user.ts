@@ -4,8 +4,8 @@ import type { ApiClient } from '../../kubernetes/client/index.js'
 import { type Flow, sleep } from '../../runtime/actor/index.js'
 import type { Random } from '../../runtime/std/index.js'
 import type { RunControl } from '../store/client.js'
+import type { UserScript } from './choose-next-user-request.js'
 import type { ClusterRunConfig } from './run-config.js'
-import type { UserScript } from './user-script.js'
 
 const backoffMs = 50 // The delay after a failed request.
 

@@ -2,7 +2,7 @@
 
 import { type ApiClient, type ApiError, decodeWatchEvents, statusError } from '../../kubernetes/client/index.js'
 import { type Flow, sleep } from '../../runtime/actor/index.js'
-import type { WatchScript } from './watch-script.js'
+import type { WatchScript } from './choose-next-watch-step.js'
 
 const pauseMs = 30
 const idleMs = 5_000

@@ -5,11 +5,11 @@ import { type Injection, type PendingResult, rootMachine, type World } from '../
 import { forkSeed, type Random, seededRandom } from '../../runtime/std/index.js'
 import type { RunControl } from '../store/client.js'
 import type { StoreEventName } from '../store/coverage-events.js'
-import type { FeatureRun, FeatureVerdict } from '../store/feature-test-interface.js'
+import type { FeatureRun, FeatureVerdict } from '../store/interface-for-testing-features.js'
 import type { StoreRunConfig } from '../store/run-config.js'
 import { LeaseClient, type LeaseLoad, LeaseRecorder } from './client.js'
 
-/** The highest rate at which a drifting clock can run (see lib/runtime/sim/nemesis.ts). */
+/** The highest rate at which a drifting clock can run (see lib/runtime/sim/inject-random-faults.ts). */
 const rateMax = 1.2001
 const finalQueryTimeoutMs = 60_000
 const indeterminateSettleMs = 5_000 // After this time, an indeterminate operation has either taken effect or never will.

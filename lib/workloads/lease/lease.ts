@@ -2,8 +2,8 @@
 
 import { pick } from '../../runtime/std/index.js'
 import { randomBetween, withProbability } from '../random-values.js'
-import { noKeyValueLoad } from '../store/feature-test-interface.js'
-import { defineStoreWorkload } from '../store/workload.js'
+import { defineStoreWorkload } from '../store/define-store-workload.js'
+import { noKeyValueLoad } from '../store/interface-for-testing-features.js'
 
 export const lease = defineStoreWorkload({
   name: 'lease',

@@ -3,7 +3,7 @@
 
 import { pick } from '../../runtime/std/index.js'
 import { randomBetween, withProbability } from '../random-values.js'
-import { defineStoreWorkload } from './workload.js'
+import { defineStoreWorkload } from './define-store-workload.js'
 
 export const membership = defineStoreWorkload({
   name: 'membership',

@@ -29,10 +29,10 @@ import {
 import { StoreHistoryRecorder, type StoreMemberRef } from '../store-history-recorder.js'
 import { keyEnd, keyPrefix, readerMix, StoreClient, type StoreRunControl } from './client.js'
 import { countEvents, eventsByLogMessage, membershipChangeEvents, type StoreEventName } from './coverage-events.js'
-import type { FeatureRun } from './feature-test-interface.js'
-import { RaftLogSampler } from './log-sampler.js'
+import type { FeatureRun } from './interface-for-testing-features.js'
 import { MembershipChanger } from './membership-changer.js'
 import type { StoreRunConfig } from './run-config.js'
+import { RaftLogSampler } from './sample-raft-logs.js'
 import { generateWatcherOptions, StoreWatcher } from './watcher.js'
 
 const clientMachine = 'client-0'

@@ -2,7 +2,7 @@
 
 import { pick } from '../../runtime/std/index.js'
 import { randomBetween, withProbability } from '../random-values.js'
-import { defineStoreWorkload } from './workload.js'
+import { defineStoreWorkload } from './define-store-workload.js'
 
 export const txn = defineStoreWorkload({
   name: 'txn',

@@ -4,9 +4,9 @@
 import { batchScenarios } from './batch.js'
 import { customResourceScenarios } from './custom-resources.js'
 import { discoveryScenarios } from './discovery.js'
-import { kindScenarios } from './kinds.js'
 import { namespaceScenarios } from './non-workload-controllers.js'
 import { updateScenario } from './updates.js'
+import { kindScenarios } from './validation-and-defaults-per-kind.js'
 import { verbScenarios } from './verbs.js'
 import { workloadScenarios } from './workloads.js'
 

@@ -16,8 +16,8 @@ import { runSeed as runStore } from '../../../lib/simulation/node/store-seed.js'
 import { isLong, skipUnlessLong } from '../../long.js'
 import { openChromium, unlessChromium } from '../browser.js'
 import { playFromBundle } from './bundle-runner.js'
-import { exampleFile, findFailingRun } from './examples.js'
 import { playgroundActors, webManifest } from './fixture-cluster.js'
+import { exampleFile, findFailingRun } from './load-example-and-find-failure.js'
 
 const timeout = 120_000
 const idleMs = 3_500 // By this time, the dashboard has requested everything that it preloads (see `lazy-view.tsx`).

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { browserCommand } from '../../../bin/open-browser.js'
-import { exampleFile } from './examples.js'
+import { exampleFile } from './load-example-and-find-failure.js'
 
 const command = fileURLToPath(new URL('../../../bundle/kabuki.js', import.meta.url))
 const playground = (...args: string[]) => spawnSync(process.execPath, [command, 'playground', ...args], { encoding: 'utf8' })

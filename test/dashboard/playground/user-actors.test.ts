@@ -7,7 +7,7 @@ import { ClusterHistory } from '../../../lib/dashboard/cluster-history/index.js'
 import { type PlaygroundLink, readLink, SystemPlayground } from '../../../lib/dashboard/playground/index.js'
 import { machineListAt, Story, verdictAt } from '../../../lib/dashboard/views/index.js'
 import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
-import { exampleFile, findFailingRun } from './examples.js'
+import { exampleFile, findFailingRun } from './load-example-and-find-failure.js'
 
 for (const name of ['lock', 'failover'])
   t.test(`the link for the ${name} example reproduces its failure at the same time, and no earlier`, async t => {

@@ -1,8 +1,8 @@
 // Tests that the API server can call a pod on a real node: as a webhook, as an aggregated API, and through `pods/proxy`.
 
 import type { Test } from 'tap'
-import { nodeImage } from '../../../build/lab/index.js'
-import { type LabCluster, pod, service } from './lab-cluster.js'
+import { nodeImage } from '../../../build/emulated-machines/index.js'
+import { type LabCluster, pod, service } from './multi-machine-cluster.js'
 
 const groupVersion = 'far.example/v1'
 const name = 'called.default.svc'

@@ -2,7 +2,7 @@
 // the cluster may change.
 
 import type { Test } from 'tap'
-import { type LabCluster, port } from './lab-cluster.js'
+import { type LabCluster, port } from './multi-machine-cluster.js'
 
 export async function testBadCredentials(t: Test, site: LabCluster): Promise<void> {
   const [, node] = site.nodes

@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { KubeConfig } from '@kubernetes/client-node'
 import type { Test } from 'tap'
 import { WebSocket } from 'ws'
-import type { LabCluster } from './lab-cluster.js'
+import type { LabCluster } from './multi-machine-cluster.js'
 
 export async function testLogs(t: Test, site: LabCluster): Promise<void> {
   await site.startShellPod()

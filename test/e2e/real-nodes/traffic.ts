@@ -1,7 +1,7 @@
 // Tests traffic between real pods, the API server, DNS and stand-in pods, once the routes from `kabuki node routes` have been applied.
 
 import type { Test } from 'tap'
-import { type LabCluster, onStandIn, pod, service } from './lab-cluster.js'
+import { type LabCluster, onStandIn, pod, service } from './multi-machine-cluster.js'
 
 /** Waits until the nginx responses that `sendRequests` returns come from all of `pods` and from no other pod. */
 export async function waitUntilServedBy(

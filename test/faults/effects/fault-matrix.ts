@@ -6,7 +6,7 @@ import type { Test } from 'tap'
 import { catalogue, type FaultKind, type Injected, readFault } from '../../../lib/faults/index.js'
 import { rows } from '../table/table.js'
 import { type Expectation, inComponents, type TargetKind, targets, type Variant, variants } from './expectations.js'
-import { type Outcome, outcomeOf, record } from './outcomes.js'
+import { type Outcome, outcomeOf, record } from './record-and-tabulate-outcomes.js'
 import { reports, type Symptom } from './symptoms.js'
 import { type Backend, Testbed } from './testbed.js'
 

@@ -2,8 +2,8 @@
 
 import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto'
 import t from 'tap'
-import { makeAuthority, makeLeaf, signCsr } from '../../../lib/io/crypto/node/x509/certificates.js'
 import { der, namedBitList, oid, parseValues, sequence, time } from '../../../lib/io/crypto/node/x509/der.js'
+import { makeAuthority, makeLeaf, signCsr } from '../../../lib/io/crypto/node/x509/generate-keys-and-certificates.js'
 
 const period = { notBefore: new Date('2026-01-01T00:00:00Z'), notAfter: new Date('2051-02-03T04:05:06Z') }
 

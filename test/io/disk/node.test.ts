@@ -4,8 +4,8 @@ import type { DiskCondition, Outcome, Ref } from '../../../lib/runtime/actor/ind
 import { setDiskConditions } from '../../../lib/runtime/threads/index.js'
 import { bundle } from '../../runtime/threads/bundle.js'
 import { type DiskHarness, diskConformance } from './conformance.js'
+import { SmallDisk } from './mount-small-file-system.js'
 import type { DiskOwnerProtocol } from './request-forwarding-actor.js'
-import { SmallDisk } from './small-disk.js'
 
 const address = 'm/keeper' as Ref<DiskOwnerProtocol>
 const timeoutMs = 60_000

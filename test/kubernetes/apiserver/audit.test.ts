@@ -6,7 +6,7 @@ import { evaluateAuditPolicy } from '../../../lib/kubernetes/apiserver/audit/pol
 import { type AuditPolicy, parseAuditPolicy } from '../../../lib/kubernetes/apiserver/index.js'
 import { type AnyActor, reject } from '../../../lib/runtime/actor/index.js'
 import { TestCluster } from './fixture-cluster.js'
-import { requestOverHttps } from './fixture-https.js'
+import { requestOverHttps } from './fixture-send-https-request.js'
 
 const head = { apiVersion: 'audit.k8s.io/v1', kind: 'Policy' }
 

@@ -7,7 +7,7 @@ import t from 'tap'
 import { RuleCounter, ruleCounterAddress } from '../../../lib/faults/index.js'
 import type { ApiRule } from '../../../lib/kubernetes/apiserver/index.js'
 import { TestCluster, type TestWatch } from './fixture-cluster.js'
-import { requestOverHttps } from './fixture-https.js'
+import { requestOverHttps } from './fixture-send-https-request.js'
 
 const cluster = await TestCluster.start({ listen: true })
 cluster.startServer(1)

@@ -6,7 +6,7 @@ import type { Exchange, Filter } from '../../../lib/kubernetes/apiserver/filters
 import { errors } from '../../../lib/kubernetes/object/index.js'
 import { type Flow, sleep } from '../../../lib/runtime/actor/index.js'
 import { TestCluster } from './fixture-cluster.js'
-import { requestOverHttps } from './fixture-https.js'
+import { requestOverHttps } from './fixture-send-https-request.js'
 
 const hookCalls: string[] = []
 let failingHook: 'before' | 'after' | undefined

@@ -1,7 +1,7 @@
 // Tests the error that the server reports if the stored Services have another primary IP family than its range.
 
 import t from 'tap'
-import { checkIpFamily, checkServiceRange } from '../../../lib/kubernetes/apiserver/bootstrap/primary-ip-family.js'
+import { checkIpFamily, checkServiceRange } from '../../../lib/kubernetes/apiserver/bootstrap/check-stored-ip-family.js'
 
 const userRange = ['10.96.0.0/16']
 const loopbackRange = ['127.20.0.0/16']

@@ -3,7 +3,7 @@
 
 import t from 'tap'
 import { compileRule, RegexCache, type RuleSchema } from '../../../lib/kubernetes/cel/index.js'
-import { schema, self } from './fixture-expressions.js'
+import { schema, self } from './fixture-generate-random-expressions.js'
 
 const budget = 10_000_000
 

@@ -4,7 +4,7 @@ import t from 'tap'
 import { compileRule, type RuleSchema, rulesOf, type ValidationRuleSpec, validateCrdRules } from '../../../lib/kubernetes/cel/index.js'
 import { field } from '../../../lib/kubernetes/object/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
-import { randomExpression, schema, self } from './fixture-expressions.js'
+import { randomExpression, schema, self } from './fixture-generate-random-expressions.js'
 
 const budget = 10_000_000
 const integer: RuleSchema = { type: 'integer' }

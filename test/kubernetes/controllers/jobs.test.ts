@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { resources } from '../../../lib/kubernetes/client/index.js'
-import { isJobFinished } from '../../../lib/kubernetes/controllers/job/job-snapshot.js'
+import { isJobFinished } from '../../../lib/kubernetes/controllers/job/classify-and-count-pods.js'
 import type { Event, Job, Pod } from '../../../lib/kubernetes/kinds/index.js'
 import { ControllerTestCluster } from './fixture-cluster.js'
 import { killRandomThreads } from './thread-killer.js'

@@ -1,8 +1,8 @@
 // Signs PodCertificateRequests like upstream's test signer, with an Ed25519 root and intermediate. No certificate has a subject.
 
 import { generateKeyPairSync, type KeyObject } from 'node:crypto'
-import { extension, oids, signCertificate } from '../../../lib/io/crypto/node/x509/certificates.js'
 import { contextSpecific, derTrue, sequence } from '../../../lib/io/crypto/node/x509/der.js'
+import { extension, oids, signCertificate } from '../../../lib/io/crypto/node/x509/generate-keys-and-certificates.js'
 import { requestedKey } from '../../../lib/kubernetes/kinds/certificates/pkcs10.js'
 import { formatTime } from '../../../lib/kubernetes/object/index.js'
 

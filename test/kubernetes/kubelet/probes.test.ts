@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import type { Container, Pod, Probe } from '../../../lib/kubernetes/kinds/index.js'
-import { newContainerView } from '../../../lib/kubernetes/kubelet/container-view.js'
+import { newContainerView } from '../../../lib/kubernetes/kubelet/container-state-snapshot.js'
 import { isReadyToTerminate } from '../../../lib/kubernetes/kubelet/pod-sync-plan.js'
 import { healthOutcome } from '../../../lib/kubernetes/kubelet/probes/grpc.js'
 import { probeHeaders, resolveRedirect } from '../../../lib/kubernetes/kubelet/probes/http.js'

@@ -14,7 +14,7 @@ import {
   podKind
 } from '../../../lib/kubernetes/kinds/index.js'
 import { type ContainerConfig, type ContainerResize, resolvedFlow } from '../../../lib/kubernetes/kubelet/container-runtime-interface.js'
-import { type ContainerView, newContainerView, type PodView } from '../../../lib/kubernetes/kubelet/container-view.js'
+import { type ContainerView, newContainerView, type PodView } from '../../../lib/kubernetes/kubelet/container-state-snapshot.js'
 import { resourcesOf } from '../../../lib/kubernetes/kubelet/containers/cgroup-resources.js'
 import { oomScore } from '../../../lib/kubernetes/kubelet/containers/oom-score.js'
 import { recoverContainerViews } from '../../../lib/kubernetes/kubelet/containers/pod-state-recovery.js'

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { metaModels, publishedKinds } from '../../../build/schemas/served-kinds.js'
 import type { Schema } from '../../../lib/kubernetes/object/schema.js'
-import { createValidators } from '../../../lib/kubernetes/object/validate-schema.js'
+import { createValidators } from '../../../lib/kubernetes/object/validate-against-schema.js'
 
 const file = new URL('../../../resources/schemas.json', import.meta.url)
 const models: Record<string, Schema> = JSON.parse(readFileSync(file, 'utf8'))

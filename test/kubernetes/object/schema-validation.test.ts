@@ -1,9 +1,8 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { formatConversionError } from '../../../lib/kubernetes/object/conversion-error.js'
 import { findDuplicateFields, mayHaveDuplicates } from '../../../lib/kubernetes/object/duplicate-json-keys.js'
+import { formatConversionError } from '../../../lib/kubernetes/object/format-unstructured-decoding-error.js'
 import type { Schema } from '../../../lib/kubernetes/object/schema.js'
-import { canonicalBase64, isCanonicalBase64 } from '../../../lib/kubernetes/object/validate-base64.js'
 import {
   createValidators,
   decodeErrorText,
@@ -11,7 +10,8 @@ import {
   strictErrorText,
   unknownFieldsMax,
   unknownFieldText
-} from '../../../lib/kubernetes/object/validate-schema.js'
+} from '../../../lib/kubernetes/object/validate-against-schema.js'
+import { canonicalBase64, isCanonicalBase64 } from '../../../lib/kubernetes/object/validate-base64.js'
 import { canonicalTime, isCanonicalTime, type TimePrecision } from '../../../lib/kubernetes/object/validate-time.js'
 
 const models: Record<string, Schema> = {

@@ -105,7 +105,7 @@ export const membershipMutations: readonly Mutation[] = [
   {
     name: 'a restarted member ignores the membership in its snapshot',
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) §7: a snapshot includes the latest configuration',
-    file: 'lib/store/raft/core.ts',
+    file: 'lib/store/raft/state-and-role-transitions.ts',
     replace: [['    this.membership = snapshot?.membership ?? config.membership\n', '    this.membership = config.membership\n']],
     workload: 'membershipChanges',
     caught: { seeds: 10, of: 20 },

@@ -20,7 +20,7 @@ export const mvccMutations: readonly Mutation[] = [
   {
     name: 'a transaction compares against the previous version of a key',
     modelledOn: '[Jepsen: Redis-Raft](https://jepsen.io/analyses/redis-raft-1b3fbf6): updates lost',
-    file: 'lib/store/mvcc/txn.ts',
+    file: 'lib/store/mvcc/validate-transactions-and-evaluate-compares.ts',
     replace: [
       [
         '    const kv = history.at(Number.POSITIVE_INFINITY)',

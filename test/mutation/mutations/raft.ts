@@ -16,7 +16,7 @@ export const raftMutations: readonly Mutation[] = [
   {
     name: 'a vote is sent before it is saved',
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) figure 2: persistent state is on stable storage before a response leaves',
-    file: 'lib/store/raft/core.ts',
+    file: 'lib/store/raft/state-and-role-transitions.ts',
     replace: [
       [
         "      case 'readIndexResponse':\n        this.messagesBeforeSave",
@@ -162,7 +162,7 @@ export const raftMutations: readonly Mutation[] = [
     name: 'a new leader serves reads before it commits an entry in its term',
     modelledOn:
       'etcd [#7331](https://github.com/etcd-io/etcd/issues/7331), ReadIndex may read a stale value; [Jepsen: Redis-Raft](https://jepsen.io/analyses/redis-raft-1b3fbf6): stale reads of a new leader',
-    file: 'lib/store/raft/core.ts',
+    file: 'lib/store/raft/state-and-role-transitions.ts',
     replace: [['    return this.log.termAt(this.log.commit) === this.term', '    return this.log.commit >= 0']],
     workload: 'raftLeaderFailures',
     caught: { seeds: 23, of: 300 },

@@ -28,5 +28,10 @@ t.test('commands print through the output module, apart from the listed exceptio
       .split('\n')
       .some(line => /std(out|err)\.write\(|console\./.test(line) && !allowedWrite.test(line))
   )
-  t.strictSame(directWriters.sort(), ['cluster-process.ts', 'commands/image/user-namespace.ts', 'outer-process.ts', 'output.ts'])
+  t.strictSame(directWriters.sort(), [
+    'cluster-process.ts',
+    'commands/image/change-cache-in-user-namespace.ts',
+    'outer-process.ts',
+    'output.ts'
+  ])
 })

@@ -6,7 +6,7 @@ import { hoursAhead } from '../actor/fault-cases.js'
 import { linesOf, loggedTexts, play, playAndFlush } from '../actor/harness.js'
 import type { MisbehavingProtocol } from './actor-catalog.js'
 import { bundle } from './bundle.js'
-import { HostHarness } from './host-harness.js'
+import { HostHarness } from './harness-for-actor-semantics.js'
 
 const a = 'm1/a'
 const b = 'm2/b'

@@ -4,7 +4,7 @@ import t from 'tap'
 import { machineOf } from '../../../lib/runtime/actor/index.js'
 import { planReplacement } from '../../../lib/store/member/index.js'
 import { initialMembership, type Membership } from '../../../lib/store/raft/index.js'
-import { commitAll, fourthMember, lastLogIndexOf, startHealthyLeader } from './healthy-leader.js'
+import { commitAll, fourthMember, lastLogIndexOf, startHealthyLeader } from './fixture-start-healthy-leader.js'
 import { acknowledgeUpTo, FakeDisk, MemberHarness, peers, self, startLeader, startSingleMember } from './member-harness.js'
 
 const addresses = (response: { members: { address: string; isLearner: boolean }[] }): string[] =>

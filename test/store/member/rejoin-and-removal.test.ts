@@ -1,7 +1,7 @@
 // Tests store members that have lost their data, or that were removed and do not know it yet.
 
 import t from 'tap'
-import { fourthMember, lastLogIndexOf, startHealthyLeader } from './healthy-leader.js'
+import { fourthMember, lastLogIndexOf, startHealthyLeader } from './fixture-start-healthy-leader.js'
 import { acknowledgeUpTo, createDiskWithSnapshot, FakeDisk, MemberHarness, peers, self, startSingleMember } from './member-harness.js'
 
 function createDamagedDisk(): FakeDisk {

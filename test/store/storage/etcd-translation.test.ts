@@ -1,11 +1,11 @@
 // Tests the translation of keys, versions and failures between our storage protocol and etcd.
 
 import t from 'tap'
-import { isMemberFailure, isTlsFailure, toStorageRejection } from '../../../lib/store/etcd-storage/error-translation.js'
 import { EtcdTranslator, KeyPrefix } from '../../../lib/store/etcd-storage/index.js'
 import { type Call, verifyMember } from '../../../lib/store/etcd-storage/member-verification.js'
 import { ObservedHistory } from '../../../lib/store/etcd-storage/restore-detection.js'
 import { checkEtcdVersion, hasReliableProgress } from '../../../lib/store/etcd-storage/supported-versions.js'
+import { isMemberFailure, isTlsFailure, toStorageRejection } from '../../../lib/store/etcd-storage/translate-errors.js'
 
 t.test('keys are mapped under the etcd prefix, with or without slashes around it', async t => {
   const table: readonly (readonly [prefix: string, key: string, inEtcd: string | undefined])[] = [

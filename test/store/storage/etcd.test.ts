@@ -3,7 +3,7 @@
 
 import t from 'tap'
 import { storageConformance } from './conformance.js'
-import { fakeEtcd } from './fake-etcd.js'
+import { fakeEtcd } from './fake-etcd-that-reports-version.js'
 import { eventLinesOf, mustSucceed, put, type StorageHarness, write } from './harness.js'
 import { findEtcd, RealEtcd } from './real-etcd.js'
 import { startStorageOnThreads } from './threads-harness.js'

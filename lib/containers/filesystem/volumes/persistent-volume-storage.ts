@@ -13,11 +13,11 @@ import * as path from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import type { OpenedVolume } from '../../../kubernetes/kubelet/index.js'
 import { type VolumeFolders, volumePaths } from '../../directories/index.js'
-import { confinementMarkerPath } from '../confined-links.js'
+import { confinementMarkerPath } from '../forbid-escaping-symlinks.js'
 import { type HostTree, syncPath } from '../host-directory-tree.js'
 import { type DirectoryNode, type FileTree, type Inode, walkTree } from '../in-memory-filesystem.js'
+import { VolumeTree } from './directory-with-permissions-index.js'
 import { DamagedFileError, VolumeIndex } from './file-ownership-index.js'
-import { VolumeTree } from './indexed-directory-tree.js'
 import { readLegacyVolumeFile } from './legacy-format.js'
 
 export interface DiskVolume {

@@ -19,9 +19,9 @@ import * as path from 'node:path'
 import type { ImageConfig } from '../../registry/index.js'
 import { digestOf } from '../../registry/node/index.js'
 import { type ImageLimits, imagesToEvict, type StoredImage } from '../index.js'
+import { ageMs, isAbandoned, listFolder, newOwnedName } from './detect-abandoned-cache-files.js'
 import { ImagePins } from './eviction-pins.js'
 import { bestEffort, checkLockOwner, withLock } from './locks.js'
-import { ageMs, isAbandoned, listFolder, newOwnedName } from './owning-thread-prefix.js'
 import { type Layer, type ProgressOptions, unpackLayers } from './unpacking.js'
 
 export type ImageNameEntry = Pick<StoredImage, 'name' | 'id' | 'imageRef'>

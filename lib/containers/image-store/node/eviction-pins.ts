@@ -4,8 +4,8 @@
 // not keep an image that the user removes.
 
 import * as fs from 'node:fs'
+import { ageMs, isAbandoned, listFolder, processOwnerName } from './detect-abandoned-cache-files.js'
 import { bestEffort } from './locks.js'
-import { ageMs, isAbandoned, listFolder, processOwnerName } from './owning-thread-prefix.js'
 
 /** This name is used in place of a pod UID from when the kubelet finds or pulls an image until it starts the container. */
 const placeholderPod = 'expected'

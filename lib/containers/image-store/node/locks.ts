@@ -9,7 +9,7 @@
 import * as fs from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PullProgress } from '../index.js'
-import { ageMs, isAbandoned, listFolder, newOwnedName } from './owning-thread-prefix.js'
+import { ageMs, isAbandoned, listFolder, newOwnedName } from './detect-abandoned-cache-files.js'
 import type { ProgressOptions } from './unpacking.js'
 
 const pollIntervalMs = 20

@@ -17,7 +17,7 @@ import { netexec } from './netexec.js'
 import { nettest, noSnatTest, noSnatTestProxy } from './peer-connectivity.js'
 import { connect, dnsServerList, dnsSuffix, entrypointTester, etcHosts, logsGenerator } from './print-and-exit-commands.js'
 import { resourceConsumer, resourceConsumerController } from './resource-consumer.js'
-import { auditProxy, fakeGitServer, liveness, porter, serveHostname, testWebserver } from './servers.js'
+import { auditProxy, fakeGitServer, liveness, porter, serveHostname, testWebserver } from './simple-servers.js'
 import { portForwardTester, tcpReset } from './tcp-servers.js'
 import { webhook } from './webhook.js'
 

@@ -6,7 +6,7 @@ import { durationMs, GoFlags } from '../go-flags.js'
 import { errorMessageOf, type InClusterResponse, requestApi } from '../in-cluster-client.js'
 import { objectPath } from '../in-cluster-informer.js'
 import type { Certificate, Image, Program, ProgramContext, ProgramHandlers } from '../stand-in-program-interface.js'
-import { approveReview } from '../unknown/simulated.js'
+import { approveReview } from '../unknown/simulate-unknown-image.js'
 import { CaInjector } from './ca-injector.js'
 import { CertificateController, secretsPath } from './controller.js'
 

@@ -10,8 +10,8 @@ import { formatAccessLog } from '../web/default-pages.js'
 import { ConfigError, configError, type Directive, parseConfiguration } from './config-parser.js'
 import { buildConfig, type NginxConfig } from './configuration.js'
 import { imageFiles, mainConfigFile } from './default-image-files.js'
+import { serve } from './handle-request.js'
 import { parseProxyUrl } from './proxy.js'
-import { serve } from './server.js'
 
 /** In the real nginxhttps image, this script runs nginx and reloads it when the configuration changes. */
 const autoReloadScript = '/home/auto-reload-nginx.sh'

@@ -1,5 +1,5 @@
 // Runs `ip` and `nft` to configure the cluster's network namespace and the pods of each node.
 
-export { loadRules, setUpNetwork, throwUnsupported } from './cluster-network.js'
+export { PodNetwork } from './attach-pods-to-network.js'
 export { type HostNetworkNode, KernelRules } from './kernel-firewall-sync.js'
-export { PodNetwork } from './pod-network.js'
+export { loadRules, setUpNetwork, throwUnsupported } from './set-up-namespace-and-rules.js'

@@ -17,9 +17,9 @@ import {
   transactionsOf
 } from '../index.js'
 import { batched } from './batched-rule-loading.js'
-import { loadRules } from './cluster-network.js'
 import { KernelServices } from './kernel-service-sync.js'
-import { podConnections } from './pod-connections.js'
+import { podConnections } from './list-pod-tcp-connections.js'
+import { loadRules } from './set-up-namespace-and-rules.js'
 import { Tunnel } from './tunnel.js'
 
 export interface HostNetworkNode {

@@ -13,7 +13,7 @@ import {
   serviceTable
 } from '../index.js'
 import { batched } from './batched-rule-loading.js'
-import { loadRules, runWithInput } from './cluster-network.js'
+import { loadRules, runWithInput } from './set-up-namespace-and-rules.js'
 
 const zonesMax = 65_535
 

@@ -7,8 +7,8 @@ import { errorToRejection, socketError } from '../../../io/network/index.js'
 import { type DeferredReply, definePort } from '../../../runtime/actor/index.js'
 import type { PortLoader } from '../../../runtime/threads/index.js'
 import type { ClientSocketsProtocol } from '../index.js'
-import { runWithInput } from './cluster-network.js'
-import { PodNetwork } from './pod-network.js'
+import { PodNetwork } from './attach-pods-to-network.js'
+import { runWithInput } from './set-up-namespace-and-rules.js'
 
 /** Beyond this number, the client that was used least recently is closed. */
 const clientsMax = 16

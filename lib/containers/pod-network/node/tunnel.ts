@@ -6,7 +6,7 @@ import { Worker } from 'node:worker_threads'
 import type { LinkCondition } from '../../../runtime/actor/index.js'
 import { withoutPreloads } from '../../../runtime/threads/index.js'
 import { tunnelRemote, tunnelRemoval, tunnelRoutes, tunnelRules, tunnelSysctls } from '../index.js'
-import { loadRules, runWithInput } from './cluster-network.js'
+import { loadRules, runWithInput } from './set-up-namespace-and-rules.js'
 import type { TunnelCommand } from './tunnel-worker.js'
 
 const tagsMax = 0xffff

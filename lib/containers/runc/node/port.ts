@@ -9,8 +9,8 @@ import type { PortLoader, PortServices } from '../../../runtime/threads/index.js
 import type { StoredImage } from '../../image-store/index.js'
 import { ImageStore } from '../../image-store/node/index.js'
 import type { RuncOwner, RuncProtocol } from '../index.js'
-import { NodeRuntime } from './node-runtime.js'
 import { ContainerConfigError, type RuncNodeDependencies } from './running-container.js'
+import { NodeRuntime } from './sandbox-and-container-tracker.js'
 
 /** The messages that the port sends to itself. */
 interface InternalMessages {

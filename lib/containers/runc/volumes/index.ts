@@ -1,4 +1,4 @@
 // Provides the volumes of real containers, backed by real files.
 
-export type { NodeMountNamespace } from './node-mounts.js'
+export type { NodeMountNamespace } from './mount-and-unmount-safely.js'
 export { NodeVolumes } from './node-volumes.js'

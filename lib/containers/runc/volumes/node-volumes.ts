@@ -2,7 +2,7 @@
 // follows:
 //
 // - Claims and hostPaths are on the machine's disk, and survive a restart of the node.
-// - A hostPath under `--mount` is the host's directory (see `mounted-root.ts`).
+// - A hostPath under `--mount` is the host's directory (see `node-root-with-host-mounts.ts`).
 // - An emptyDir is in the pod's folder on the machine's disk. With `medium: Memory`, a tmpfs is mounted there.
 // - ConfigMap, Secret, downward API and token volumes are in the node's tmpfs.
 // - CSI volumes, image volumes and device files stay where the driver or the image store put them.
@@ -28,9 +28,9 @@ import {
   volumeFolders
 } from '../../directories/index.js'
 import { writeAtomically } from './atomic-writer.js'
-import { hostPathEvents } from './host-path-events.js'
-import { MountedRoot } from './mounted-root.js'
-import { mountInDirectory, type NodeMountNamespace, unmount } from './node-mounts.js'
+import { hostPathEvents } from './host-path-warnings.js'
+import { mountInDirectory, type NodeMountNamespace, unmount } from './mount-and-unmount-safely.js'
+import { MountedRoot } from './node-root-with-host-mounts.js'
 import { withMappedOwners } from './owner-id-validation.js'
 import { makeMountPoint, prepareHostPath, readRegularFile, resolveSubPath, resolveVolumeBase } from './volume-paths.js'
 

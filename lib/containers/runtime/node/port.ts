@@ -1,4 +1,4 @@
-// The real implementation of the port in ../pod-disk.ts. A container keeps running if its log cannot be written.
+// The real implementation of the port in ../pod-directories-protocol.ts. A container keeps running if its log cannot be written.
 
 import { randomUUID } from 'node:crypto'
 import * as fs from 'node:fs'

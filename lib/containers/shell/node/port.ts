@@ -43,11 +43,11 @@ import {
   terminationMessageBytesMax
 } from '../index.js'
 import { PipeInput } from './client-stdin.js'
+import { OwnerClient } from './dns-and-process-requests.js'
 import type { AskClient, ClientSession } from './exec-client-session.js'
 import { ExecSessions, type ExecSessionsHost } from './exec-sessions.js'
-import { readEntry, readFileOrNull, readVolumeFile, writeRunFile } from './file-access.js'
 import { OutputBatcher } from './output-batching.js'
-import { OwnerClient } from './owning-actor-requests.js'
+import { readEntry, readFileOrNull, readVolumeFile, writeRunFile } from './read-and-write-container-files.js'
 import { executableNotFound, runToCompletion, ShellCommand } from './running-command.js'
 import { SleepTimers } from './sleep-timers.js'
 import { ProcessTable, type ProgramResult } from './system/process-table.js'

@@ -7,7 +7,7 @@ import { isOutsideCluster, machineOf } from '../formatting.js'
 import { isRemovalReason } from '../leaders.js'
 
 // These are re-exported here because an index file that refers to another index makes the bundler include all of it,
-// even the scheduler (see build/dashboard/direct-imports.ts).
+// even the scheduler (see build/dashboard/bypass-index-modules.ts).
 export { healthOf, quorumSubject, worstHealthOf }
 
 export function problemsAt(history: ClusterHistory, us: number): Problem[] {

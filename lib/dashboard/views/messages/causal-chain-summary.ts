@@ -4,7 +4,7 @@
 import { addToMultimap } from '../../../runtime/std/index.js'
 import type { MessageRecord } from '../../../runtime/trace/index.js'
 import type { ClusterHistory } from '../../cluster-history/index.js'
-import { createNameShortener, type NameShortener } from '../short-names.js'
+import { createNameShortener, type NameShortener } from '../shorten-actor-names.js'
 import type { CausalChain } from './causal-chain.js'
 import { summarizeChange } from './change-summary.js'
 import { participantOf } from './diagram.js'

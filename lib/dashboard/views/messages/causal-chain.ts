@@ -2,7 +2,7 @@
 
 import type { MessageRecord } from '../../../runtime/trace/index.js'
 import type { ClusterHistory } from '../../cluster-history/index.js'
-import { isDashboardMessage } from '../short-names.js'
+import { isDashboardMessage } from '../shorten-actor-names.js'
 import { findWrite, watchRevisionsOf, writtenRevisionOf } from './message-revision-links.js'
 import { apiCallOf, keyOfCall } from './parse-api-request.js'
 

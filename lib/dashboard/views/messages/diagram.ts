@@ -5,7 +5,7 @@ import { binarySearch } from '../../../runtime/std/index.js'
 import { type ActorRecord, type GapRecord, type MessageRecord, matchesSearchTerms, parseSearchTerms } from '../../../runtime/trace/index.js'
 import type { ClusterHistory } from '../../cluster-history/index.js'
 import { formatClock, machineOf } from '../formatting.js'
-import { isClientPort, isDashboardMessage } from '../short-names.js'
+import { isClientPort, isDashboardMessage } from '../shorten-actor-names.js'
 import { type Lane, type MessageCounts, othersKey } from './lanes.js'
 import { type MessageTopic, topicOf } from './message-descriptions.js'
 

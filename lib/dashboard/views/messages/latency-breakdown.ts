@@ -4,7 +4,7 @@
 
 import type { MessageRecord } from '../../../runtime/trace/index.js'
 import type { ClusterHistory } from '../../cluster-history/index.js'
-import { createNameShortener } from '../short-names.js'
+import { createNameShortener } from '../shorten-actor-names.js'
 import { participantOf } from './diagram.js'
 
 export interface LatencyShare {

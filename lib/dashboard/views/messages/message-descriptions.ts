@@ -2,7 +2,7 @@
 // only its kind and type.
 
 import { type MessageRecord, parseRaftSummary, type RaftMessageSummary } from '../../../runtime/trace/index.js'
-import { isClientPort } from '../short-names.js'
+import { isClientPort } from '../shorten-actor-names.js'
 import { apiCallOf, keyOfCall } from './parse-api-request.js'
 
 /** Each topic has the same colour in all views. 'loss' covers stop requests, monitoring, and notifications that an actor is gone. */

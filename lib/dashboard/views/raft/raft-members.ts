@@ -1,4 +1,4 @@
-// Each store member's Raft state at one moment. The simulator records it after every turn (lib/store/member/maintenance/raft-details.ts). For a running
+// Each store member's Raft state at one moment. The simulator records it after every turn (lib/store/member/maintenance/describe-raft-for-dashboard.ts). For a running
 // cluster or a file it is inferred from reports and messages, and anything that cannot be inferred is undefined.
 
 import {

@@ -3,7 +3,7 @@
 
 import { signal, useSignal } from '@preact/signals'
 import type { DashboardState } from '../dashboard-state.js'
-import { loadStyle } from '../style-sheet.js'
+import { loadStyle } from '../load-style-sheet.js'
 import type { ConsoleKind, ConsolePane } from './pane.js'
 
 const titles: Readonly<Record<ConsoleKind, string>> = { logs: 'Logs', terminal: 'Terminal' }

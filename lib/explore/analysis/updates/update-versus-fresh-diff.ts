@@ -10,8 +10,8 @@ import { isProgressField } from '../normalized-state.js'
 import { describeFailingRequest } from '../offending-write.js'
 import { type StateDifference, symptomId } from '../oracle.js'
 import { formatDifference } from '../oracles/state-mismatch.js'
+import { errorTextPattern, findNewStatusError, isUserObject, lastRejectedRequest, userObjectsIn } from './check-whether-spec-works.js'
 import { isImmutableField, retentionReasonOf } from './immutable-fields.js'
-import { errorTextPattern, findNewStatusError, isUserObject, lastRejectedRequest, userObjectsIn } from './spec-health.js'
 
 export interface UpdateComparison {
   readonly updated: StepSample

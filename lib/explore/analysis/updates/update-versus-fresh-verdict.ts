@@ -5,7 +5,7 @@ import { symptomId } from '../oracle.js'
 import { findCrashSymptoms } from '../oracles/crash.js'
 import { unsettledSymptom } from '../oracles/unfinished-step.js'
 import type { RecordedRun } from '../recorded-run.js'
-import { isSpecBroken, isUserObject, mayHaveGivenUp } from './spec-health.js'
+import { isSpecBroken, isUserObject, mayHaveGivenUp } from './check-whether-spec-works.js'
 import { differencesFromFreshStart, findUpdateSymptoms, type UpdateSymptom } from './update-versus-fresh-diff.js'
 
 export interface UpdateSteps {

@@ -17,7 +17,7 @@ import {
 } from '../../analysis/index.js'
 import type { ClusterPool } from '../cluster-pool.js'
 import { ExploreError } from '../explore-error.js'
-import type { SearchOptions, WorkloadStep } from '../options.js'
+import type { SearchOptions, WorkloadStep } from '../options-progress-and-result.js'
 import { freshSteps, objectsInSteps, routesBetween, type UpdatePlan } from './update-plans.js'
 
 export interface FieldPlans {

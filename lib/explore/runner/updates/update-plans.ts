@@ -4,7 +4,7 @@
 import { type ApiObject, deepEqual, isCustomResource } from '../../../kubernetes/object/index.js'
 import type { KubernetesObject } from '../../../testing/index.js'
 import { type FieldSchema, mergePatchOf, type UpdateSteps, type VersionPair } from '../../analysis/index.js'
-import type { WorkloadStep } from '../options.js'
+import type { WorkloadStep } from '../options-progress-and-result.js'
 
 export interface UpdatePlan {
   readonly id: string

@@ -23,8 +23,8 @@ import {
 } from '../../analysis/index.js'
 import type { AnomalyConfirmer } from '../anomaly-confirmation.js'
 import type { JobPriority } from '../cluster-pool.js'
-import type { WorkloadStep } from '../options.js'
-import type { RunSpec } from '../run-record.js'
+import type { WorkloadStep } from '../options-progress-and-result.js'
+import type { RunSpec } from '../run-recorder.js'
 import { type UpdatePlan, type UpdateRoutes, type UpdateSample, undoStepName } from './update-plans.js'
 
 export interface UpdateRunner {

@@ -5,7 +5,7 @@
 
 import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2'
 import { bufferedMessageBytesMax, FrameReader, grpcCodes } from '../index.js'
-import { setSharedCloseError } from './shared-close-error.js'
+import { setSharedCloseError } from './reuse-error-for-closed-streams.js'
 
 export interface CallEvents {
   /** Called for each complete message. */

@@ -8,9 +8,9 @@ import type { Socket } from 'node:net'
 import { encodeHeaders, readHeaderFields } from '../../network/index.js'
 import type { OutgoingHeaders as Head } from '../../sockets/index.js'
 import type { HttpRequest } from '../index.js'
-import { type BodyBytes, ChunkedBytes, socketWriteBytesMax } from './chunked-bytes.js'
 import type { IdleGc } from './idle-gc.js'
 import type { BodyQueue, QueuedBody } from './large-body-limiter.js'
+import { type BodyBytes, ChunkedBytes, socketWriteBytesMax } from './multi-buffer-byte-sequence.js'
 
 export interface ExchangeEvents {
   /** Resets the connection. Returns false if the connection no longer exists. */

@@ -21,11 +21,11 @@ import {
   type HttpResponse,
   type HttpStreamsProtocol
 } from '../index.js'
-import { bytesOf } from './chunked-bytes.js'
 import type { Exchange } from './exchange.js'
 import { GzippedBody } from './gzipped-body.js'
 import { HttpListener, type HttpListenerEvents } from './listener.js'
-import { createStreamHandlers } from './streams/http-streams.js'
+import { bytesOf } from './multi-buffer-byte-sequence.js'
+import { createStreamHandlers } from './streams/upgrade-and-relay-handlers.js'
 
 /** Socket events, which the port sends to itself as messages. */
 interface HttpEvents {

@@ -20,7 +20,7 @@ import {
   verifyPeerChain
 } from '../../network/index.js'
 import type { Destination, ExchangeRequest, FetchRequest, FetchResponse, SocketAddress } from '../index.js'
-import { createSocket, familyOf } from './udp.js'
+import { createSocket, familyOf } from './udp-proxy-listener.js'
 
 /** Starts an operation and returns a function that cancels it. A cancelled operation does not call `done`. */
 export type CancellableOperation<T> = (done: (error: Error | undefined, value?: T) => void) => () => void

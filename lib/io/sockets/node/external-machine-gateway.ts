@@ -12,9 +12,9 @@ import { formatIp, type IpRange, ipAt, joinHostPort } from '../../../runtime/std
 import type { Network } from '../../network/index.js'
 import { type ExposureStatus, isGateway, type Listener, realNodePorts } from '../index.js'
 import type { OwnerResponder } from './actor-served-connections.js'
+import { openTcp } from './open-tcp-listener.js'
 import { Pipe } from './proxied-tcp-connection.js'
-import { openTcp } from './tcp.js'
-import { openUdp, UdpListener, type UdpSession } from './udp.js'
+import { openUdp, UdpListener, type UdpSession } from './udp-proxy-listener.js'
 
 /** Limit for TCP connections and, separately, UDP sessions. It is half the limit of the fabric, to which NodePorts lead. */
 const connectionsMax = 4096

@@ -52,9 +52,9 @@ import {
 import { OwnerResponder } from './actor-served-connections.js'
 import { type CancellableOperation, dial, exchange, fetchOnce } from './client.js'
 import { Gateway } from './external-machine-gateway.js'
+import { openTcp } from './open-tcp-listener.js'
 import { Pipe } from './proxied-tcp-connection.js'
-import { openTcp } from './tcp.js'
-import { openUdp, UdpListener, type UdpSession } from './udp.js'
+import { openUdp, UdpListener, type UdpSession } from './udp-proxy-listener.js'
 import { BackendWatch } from './wait-for-listeners.js'
 
 export const loadSockets: PortLoader = async () => services => (owner, post) => socketsActor(new Sockets(services, owner, post), owner)

@@ -5,7 +5,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { defaultGates, type Gates } from '../../feature-gates/index.js'
 import type { ApiObject } from '../../object/index.js'
 import type { Resource } from '../resources/catalogue.js'
-import { repairMetadata } from './metadata-repair.js'
+import { repairMetadata } from './fix-owners-and-managed-fields.js'
 import type { Admission, AdmissionPlugin, Operation, PluginContext, PluginMatchRule, TxnPart } from './plugin.js'
 
 interface PluginsByPhase {

@@ -10,9 +10,9 @@ import type { Feature } from '../../feature-gates/index.js'
 import type { ApiObject, DeleteOptions } from '../../object/index.js'
 import type { Scheme } from '../apply/cross-version-ownership.js'
 import type { AuthorizationContext } from '../authorization/authorizer.js'
-import type { ResourceCall } from '../request/resource-call.js'
-import type { KeyedQueue } from '../storage/shared-object-write-queue.js'
-import type { ServiceRanges } from './services/addresses.js'
+import type { ResourceCall } from '../request/resource-request-and-response.js'
+import type { KeyedQueue } from '../storage/queue-writes-to-shared-objects.js'
+import type { ServiceRanges } from './services/look-up-ranges-and-ips.js'
 
 export type Operation = 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT'
 

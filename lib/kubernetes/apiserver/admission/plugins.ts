@@ -36,7 +36,7 @@ import { mutatingPolicies } from './policies/mutating.js'
 import { policyTypes } from './policies/type-checking.js'
 import { validatingPolicies } from './policies/validating.js'
 import { serviceAllocation } from './services/allocation.js'
-import { serviceEndpoints } from './services/endpoints.js'
+import { serviceEndpoints } from './services/delete-endpoints-with-service.js'
 import { mutatingWebhooks } from './webhooks/mutating.js'
 import { validatingWebhooks } from './webhooks/validating.js'
 

@@ -18,10 +18,10 @@ import { type ApiObject, type Condition, setCondition } from '../../object/index
 import type { LoopbackClient } from '../context/loopback.js'
 import { callRemote, type RemoteCallResult } from '../remote/https-client.js'
 import { getCachedCoreObject, listServiceEndpoints } from '../remote/service-endpoints.js'
+import { findOpenApiUrl, parseResourceList } from './convert-to-aggregated-discovery.js'
 import type { AggregationContext } from './proxy.js'
 import { aggregatorUser, configOf, identityHeadersOf } from './proxy.js'
 import type { RemoteApiService, RemoteDiscovery } from './remote-api-services.js'
-import { findOpenApiUrl, parseResourceList } from './remote-discovery.js'
 
 const probeTimeoutMs = 5_000
 const probeIntervalMs = 30_000

@@ -20,7 +20,7 @@ import {
 } from '../remote/https-client.js'
 import type { EndpointDestination } from '../remote/service-endpoints.js'
 import type { IncomingRequest } from '../request/incoming-request.js'
-import type { HttpReply } from '../request/resource-call.js'
+import type { HttpReply } from '../request/resource-request-and-response.js'
 import type { FilterHeaders } from '../request/response-headers.js'
 import { plainError } from '../request/serializer.js'
 import type { RemoteApiService, RemoteApiServices } from './remote-api-services.js'

@@ -8,8 +8,8 @@ import { type ApiObject, isConditionTrue } from '../../object/index.js'
 import type { Catalogue } from '../resources/catalogue.js'
 import type { CacheEntry } from '../storage/watch-cache/entry.js'
 import type { WatchCache } from '../storage/watch-cache/watch-cache.js'
+import type { DiscoveredResource } from './convert-to-aggregated-discovery.js'
 import { type DiscoveryPriority, priorityOf } from './local-api-services.js'
-import type { DiscoveredResource } from './remote-discovery.js'
 
 export interface RemoteApiService {
   /** The APIService's name, such as `v1alpha1.wardle.example.com`. */

@@ -20,7 +20,7 @@ import {
   withoutManagedFields
 } from '../../object/index.js'
 import type { ExpectedType } from '../request/decoding.js'
-import type { ResourceCall } from '../request/resource-call.js'
+import type { ResourceCall } from '../request/resource-request-and-response.js'
 import { CrossVersionOwnership, hasOtherVersions, type Scheme } from './cross-version-ownership.js'
 
 /** The type of the written object, which is that of the resource or of its subresource. */

@@ -8,7 +8,7 @@ import { setOwn } from '../../../runtime/std/index.js'
 import { type ApiObject, formatMicroTime, readJson, type Status } from '../../object/index.js'
 import { type User, userInfoOf } from '../authentication/user.js'
 import type { AuthorizationAttributes } from '../authorization/authorizer.js'
-import type { AuditRecord, HttpReply } from '../request/resource-call.js'
+import type { AuditRecord, HttpReply } from '../request/resource-request-and-response.js'
 import type { AuditEvent } from './event-queue.js'
 import { type AuditDecision, type AuditStage, auditLevels } from './policy.js'
 

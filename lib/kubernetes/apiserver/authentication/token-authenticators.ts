@@ -3,12 +3,12 @@
 
 import type { ServerContext } from '../context/actor-protocol.js'
 import { bootstrapTokens } from './bootstrap-tokens.js'
-import { programTokens } from './host-program-tokens.js'
 import { oidcAuthenticator } from './oidc/oidc-authenticator.js'
 import { accountTokens } from './service-account/tokens.js'
 import type { AuthenticatorSettings } from './token-authenticator.js'
 import { type TokenAuthenticator, withApiAudiences } from './token-authenticator.js'
 import { webhookTokens } from './token-webhook.js'
+import { programTokens } from './tokens-for-programs-on-host.js'
 
 /** Authenticates the static tokens from `--token-auth-file`. */
 const staticTokens: TokenAuthenticator = {

@@ -5,7 +5,7 @@
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { type Service, type ServiceCIDR, serviceCIDRKind, serviceKind } from '../../kinds/index.js'
 import { defaultServiceCidrName } from '../../names/index.js'
-import { addressLabels, isAddressTaken, serviceReference } from '../admission/services/addresses.js'
+import { addressLabels, isAddressTaken, serviceReference } from '../admission/services/look-up-ranges-and-ips.js'
 import type { LoopbackClient } from '../context/loopback.js'
 import { entriesOf } from '../storage/cache-lookup.js'
 import { freshTimeoutMs } from '../storage/watch-cache/reflector.js'

@@ -9,7 +9,7 @@ import { healthCheckPaths, serveHealth, serveSlis } from '../monitoring/health.j
 import { type MonitoringContext, serveMetrics } from '../monitoring/metrics.js'
 import { serveZpage, zpagePaths } from '../monitoring/zpages.js'
 import type { Query } from '../request/request-info.js'
-import type { HttpReply } from '../request/resource-call.js'
+import type { HttpReply } from '../request/resource-request-and-response.js'
 import { jsonReply } from '../request/serializer.js'
 import { documentHash } from './crd-openapi.js'
 import {

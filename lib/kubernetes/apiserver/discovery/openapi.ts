@@ -25,7 +25,7 @@ import { type AggregationContext, fetchOpenApiV2 } from '../aggregation/proxy.js
 import type { RemoteApiService } from '../aggregation/remote-api-services.js'
 import { jsonType, type MediaType, parseAccept } from '../request/content-negotiation.js'
 import type { BodyChunks } from '../request/list-chunks.js'
-import type { HttpReply } from '../request/resource-call.js'
+import type { HttpReply } from '../request/resource-request-and-response.js'
 import { type CrdOpenApiDocument, crdOpenApiDocumentsOf, documentHash } from './crd-openapi.js'
 import type { NonResourceRequest } from './non-resource-paths.js'
 import { encodeSwaggerJson, encodeSwaggerProtobuf, type Swagger } from './swagger.js'

@@ -4,7 +4,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { errors } from '../../object/index.js'
 import type { AuthenticationContext } from '../authentication/token-authenticator.js'
-import type { HttpReply } from '../request/resource-call.js'
+import type { HttpReply } from '../request/resource-request-and-response.js'
 import { jsonReply } from '../request/serializer.js'
 
 export const oidcDiscoveryPath = '/.well-known/openid-configuration'

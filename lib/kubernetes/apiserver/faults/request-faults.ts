@@ -17,7 +17,7 @@ import type { FlowControl } from '../flowcontrol/flow-control.js'
 import { TooManyRequests } from '../flowcontrol/too-many-requests.js'
 import { readNameFromBody } from '../request/name-from-body.js'
 import { isReadVerb } from '../request/request-info.js'
-import type { CommitHooks } from '../request/resource-call.js'
+import type { CommitHooks } from '../request/resource-request-and-response.js'
 import { errorReply, type RequestResult } from '../request/send-response.js'
 import { counterTimeoutMs, type FaultCandidate, matchesFaultRule, pickFiringRule } from './rule-matching.js'
 

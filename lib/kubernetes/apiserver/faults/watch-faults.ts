@@ -12,7 +12,7 @@ import { attributesOf } from '../authorization/authorizer.js'
 import type { ServerContext } from '../context/actor-protocol.js'
 import type { ApiFaults, ApiRule, WatchEffect } from '../context/api-fault-rule.js'
 import { queryFlag } from '../request/request-info.js'
-import type { OpenWatch } from '../verbs/watch-handle.js'
+import type { OpenWatch } from '../verbs/end-or-divert-watch.js'
 import { counterTimeoutMs, matchesFaultRule, pickFiringRule } from './rule-matching.js'
 
 /**

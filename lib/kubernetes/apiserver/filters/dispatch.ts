@@ -8,17 +8,17 @@ import { type NonResourceContext, serveNonResourcePath } from '../discovery/non-
 import { jsonType, protobufType } from '../request/content-negotiation.js'
 import type { IncomingRequest } from '../request/incoming-request.js'
 import { loadProtobuf } from '../request/protobuf/codec.js'
-import type { HttpReply, ResourceCall } from '../request/resource-call.js'
+import type { HttpReply, ResourceCall } from '../request/resource-request-and-response.js'
 import { errorReply, joinChunks, type RequestResult } from '../request/send-response.js'
-import type { KeyedQueue } from '../storage/shared-object-write-queue.js'
+import type { KeyedQueue } from '../storage/queue-writes-to-shared-objects.js'
 import type { CacheReflector } from '../storage/watch-cache/reflector.js'
 import { admitConnection } from '../subresources/connect-options.js'
 import type { RoutedCall, SubresourceHandler } from '../subresources/handlers.js'
 import { serveVerb } from '../verbs/serve-verb.js'
 import { findVirtualResource, serveVirtualResource } from '../virtual/virtual-resources.js'
 import { Exchange } from './filter.js'
-import { type StreamDependencies, stream } from './long-running-requests.js'
 import { buildResourceCall, type RoutingDependencies } from './routing.js'
+import { type StreamDependencies, stream } from './serve-long-running-requests.js'
 
 export interface DispatchDependencies extends RoutingDependencies, StreamDependencies {
   readonly paths: NonResourceContext

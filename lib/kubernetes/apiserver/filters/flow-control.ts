@@ -1,5 +1,5 @@
 // The filter that acquires a flow control seat for a request, waiting if necessary. The seat is held until the response
-// has been sent, but a watch releases it earlier (see `long-running-requests.ts`).
+// has been sent, but a watch releases it earlier (see `serve-long-running-requests.ts`).
 
 import type { FlowControl } from '../flowcontrol/flow-control.js'
 import { isLongRunning } from '../request/request-info.js'

@@ -6,7 +6,7 @@ import { StatusError } from '../../object/index.js'
 import type { ServerContext } from '../context/actor-protocol.js'
 import type { Metrics } from '../monitoring/metrics.js'
 import type { IncomingRequest } from '../request/incoming-request.js'
-import type { ResourceCall } from '../request/resource-call.js'
+import type { ResourceCall } from '../request/resource-request-and-response.js'
 import type { Exchange, Filter } from './filter.js'
 
 export interface MetricsDependencies {

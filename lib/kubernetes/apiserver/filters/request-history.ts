@@ -20,7 +20,7 @@ import type {
 } from '../context/request-history-entry.js'
 import { readNameFromBody } from '../request/name-from-body.js'
 import { isReadVerb } from '../request/request-info.js'
-import type { HistoryRecord } from '../request/resource-call.js'
+import type { HistoryRecord } from '../request/resource-request-and-response.js'
 import type { Exchange, Filter } from './filter.js'
 import type { StartupState } from './hold-until-ready.js'
 

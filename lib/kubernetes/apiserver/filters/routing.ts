@@ -15,8 +15,8 @@ import {
   ownedOrFinalizedFormat
 } from '../request/content-negotiation.js'
 import { bodyBytesMax, type IncomingRequest } from '../request/incoming-request.js'
-import { checkQuery, parseTimeoutMs } from '../request/query-options.js'
 import { isLongRunning, type RequestTarget, type ResourceRequest } from '../request/request-info.js'
+import { checkQuery, parseTimeoutMs } from '../request/validate-query-parameters.js'
 import type { Catalogue } from '../resources/catalogue.js'
 import type { CacheReader } from '../storage/storage-dependencies.js'
 import { freshTimeoutMs } from '../storage/watch-cache/reflector.js'

@@ -3,7 +3,7 @@
 //
 // The algorithms are in `fair-queuing.ts` and `seat-allocation.ts`. This file assigns each request to a level and suspends the
 // requests that must wait. A request that finds free seats continues in the same turn, unless the thread is overloaded
-// (see `time-slices.ts`).
+// (see `share-thread-among-requests.ts`).
 
 import { ask, type DeferredReply, type Flow } from '../../../runtime/actor/index.js'
 import type { MetricFamily } from '../../../runtime/std/index.js'
@@ -22,10 +22,10 @@ import type { CacheReader } from '../storage/storage-dependencies.js'
 import { QueueSet, type QueuingConfig, type SeatRequest } from './fair-queuing.js'
 import { distinguisherOf, matchesFlowSchema } from './flow-schemas.js'
 import { type FlowRejectionReason, FlowSchemaCounters, flowControlMetricFamilies } from './metrics.js'
-import { readFlowControlConfig, referencesLevel } from './priority-levels.js'
+import { readFlowControlConfig, referencesLevel } from './read-effective-configuration.js'
 import { RetryAfterTracker } from './retry-after.js'
 import { allocateSeats, computeSeatShares, type SeatShare, seatsTotal } from './seat-allocation.js'
-import { TimeSlices } from './time-slices.js'
+import { TimeSlices } from './share-thread-among-requests.js'
 import { TooManyRequests } from './too-many-requests.js'
 import { estimateSeats } from './work-estimator.js'
 

@@ -19,7 +19,7 @@ import { entriesOf } from '../storage/cache-lookup.js'
 import type { CacheReader } from '../storage/storage-dependencies.js'
 import { freshTimeoutMs } from '../storage/watch-cache/reflector.js'
 import { defaultFlowSchemas, defaultPriorityLevels } from './default-configuration.js'
-import { mandatoryObjectNames, referencesLevel } from './priority-levels.js'
+import { mandatoryObjectNames, referencesLevel } from './read-effective-configuration.js'
 
 const root = '/apis/flowcontrol.apiserver.k8s.io/v1'
 const fieldManager = 'api-priority-and-fairness-config-consumer-v1'

@@ -2,7 +2,7 @@
 // response is plain text.
 
 import { errors, StatusError } from '../../object/index.js'
-import type { HttpReply } from '../request/resource-call.js'
+import type { HttpReply } from '../request/resource-request-and-response.js'
 import { plainError } from '../request/serializer.js'
 
 export class TooManyRequests extends StatusError {

@@ -17,7 +17,7 @@ import { formatFamilies, type MetricFamily, type MetricSample, prometheusContent
 import type { Gates } from '../../feature-gates/index.js'
 import { errors } from '../../object/index.js'
 import type { Query } from '../request/request-info.js'
-import type { HttpReply } from '../request/resource-call.js'
+import type { HttpReply } from '../request/resource-request-and-response.js'
 import { formatStoreFailure } from '../storage/store-client.js'
 import type { MonitoringContext } from './metrics.js'
 

@@ -19,7 +19,7 @@ import { serverVersion } from '../context/server-version.js'
 import type { FlowControl } from '../flowcontrol/flow-control.js'
 import type { IncomingRequest } from '../request/incoming-request.js'
 import { isLongRunning, type ResourceRequest } from '../request/request-info.js'
-import type { HttpReply } from '../request/resource-call.js'
+import type { HttpReply } from '../request/resource-request-and-response.js'
 import type { Resource } from '../resources/catalogue.js'
 import type { Storage } from '../storage/storage-dependencies.js'
 

@@ -4,7 +4,7 @@ import { type Gates, versionOf } from '../../feature-gates/index.js'
 import { errors, formatTime } from '../../object/index.js'
 import { formatYaml } from '../../yaml/index.js'
 import { jsonType, parseAccept, yamlType } from '../request/content-negotiation.js'
-import type { HttpReply } from '../request/resource-call.js'
+import type { HttpReply } from '../request/resource-request-and-response.js'
 import { textReply } from './health.js'
 import type { MonitoringContext } from './metrics.js'
 

@@ -26,7 +26,7 @@ import type { LoopbackClient } from '../context/loopback.js'
 import { cachedEntry, entriesOf, memoizePerEntry } from '../storage/cache-lookup.js'
 import type { CacheReader } from '../storage/storage-dependencies.js'
 import { type ClaimedAddresses, type CsrVerdict, isPendingServingCsr, reviewServingCsr } from './serving-csr-approval.js'
-import { isStandInTaintEnabled, needsStandInTaint, withStandInTaint } from './stand-in-taint.js'
+import { isStandInTaintEnabled, needsStandInTaint, withStandInTaint } from './taint-simulated-nodes.js'
 
 const csrPath = '/apis/certificates.k8s.io/v1/certificatesigningrequests'
 /** The annotation that explains why a CSR was left for manual approval. */

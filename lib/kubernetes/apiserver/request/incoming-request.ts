@@ -3,7 +3,7 @@
 import type { HttpRequest } from '../../../io/http/index.js'
 import type { ApiRequest } from '../../client/index.js'
 import type { User } from '../authentication/user.js'
-import type { AuditRecord, CommitHooks, HistoryRecord } from './resource-call.js'
+import type { AuditRecord, CommitHooks, HistoryRecord } from './resource-request-and-response.js'
 
 /** Upstream's size limit for a request body. */
 export const bodyBytesMax = 3 << 20

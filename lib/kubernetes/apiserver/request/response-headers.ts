@@ -2,7 +2,7 @@
 
 import type { OutgoingHeaders as Headers } from '../../../io/sockets/index.js'
 import { type Rejection, reject } from '../../../runtime/actor/index.js'
-import type { HttpReply } from './resource-call.js'
+import type { HttpReply } from './resource-request-and-response.js'
 
 const baseHeaders = { 'cache-control': 'no-cache, private' }
 // As upstream (endpoints/filters/warning.go), each warning is truncated if all of them together exceed this many characters.

@@ -3,7 +3,7 @@
 import { httpPort } from '../../../io/http/index.js'
 import { ask, type Flow, type Outcome } from '../../../runtime/actor/index.js'
 import type { ServerContext } from '../context/actor-protocol.js'
-import type { HttpReply } from './resource-call.js'
+import type { HttpReply } from './resource-request-and-response.js'
 import { type FilterHeaders, responseHeadersOf } from './response-headers.js'
 
 const writeTimeoutMs = 60_000 // How long a client may take to read one chunk of a watch or a log.

@@ -9,7 +9,7 @@ import { isUpgrade, prefersProtobuf, type WireFormat, wantsPrettyPrint } from '.
 import { type BodyChunk, type BodyChunks, iterateChunks } from './list-chunks.js'
 import type { ProtobufCodec } from './protobuf/codec.js'
 import type { ResourceRequest } from './request-info.js'
-import type { HttpReply } from './resource-call.js'
+import type { HttpReply } from './resource-request-and-response.js'
 import { type FilterHeaders, responseHeadersOf } from './response-headers.js'
 import type { ResponseStream } from './response-stream.js'
 import { prettyPrintReply, statusReply, toProtobufReply } from './serializer.js'

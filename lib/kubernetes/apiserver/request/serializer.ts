@@ -35,7 +35,7 @@ import {
   type ListContent
 } from './list-chunks.js'
 import type { KindAndVersion, ProtobufCodec } from './protobuf/codec.js'
-import type { HttpReply } from './resource-call.js'
+import type { HttpReply } from './resource-request-and-response.js'
 import { encodeDeltaLine, encodeEventLine, type WatchEventType } from './watch-event-json.js'
 
 const encoder = new TextEncoder()

@@ -6,7 +6,7 @@ import { type ApiObject, errors, writeJson } from '../../object/index.js'
 import { decide } from '../authorization/authorizer.js'
 import type { IncomingRequest } from '../request/incoming-request.js'
 import { parseTarget, queryFlag } from '../request/request-info.js'
-import type { ResourceCall } from '../request/resource-call.js'
+import type { ResourceCall } from '../request/resource-request-and-response.js'
 import type { Registry } from '../verbs/handler-dependencies.js'
 
 type ConnectOptions = Record<string, unknown>

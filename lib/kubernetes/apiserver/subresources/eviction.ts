@@ -20,7 +20,7 @@ import {
 } from '../../object/index.js'
 import { trackFieldsOnUpdate } from '../apply/field-ownership.js'
 import type { ExpectedType } from '../request/decoding.js'
-import type { HttpReply, ResourceCall } from '../request/resource-call.js'
+import type { HttpReply, ResourceCall } from '../request/resource-request-and-response.js'
 import { statusReply } from '../request/serializer.js'
 import { keyOf } from '../resources/catalogue.js'
 import { entriesOf } from '../storage/cache-lookup.js'

@@ -4,7 +4,7 @@ import type { LogRequest } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { errors, type FieldError, field, parseTime } from '../../object/index.js'
 import { type Query, queryFlag } from '../request/request-info.js'
-import type { ResourceCall } from '../request/resource-call.js'
+import type { ResourceCall } from '../request/resource-request-and-response.js'
 import { queryInteger } from '../verbs/list-options.js'
 
 export type LogOptions = Omit<LogRequest, 'namespace' | 'pod'>

@@ -7,11 +7,11 @@ import type { KubeletRef, KubeletRejection, LogRequest } from '../../client/inde
 import type { Pod } from '../../kinds/index.js'
 import { errors, type StatusError } from '../../object/index.js'
 import { queryFlag } from '../request/request-info.js'
-import type { ResourceCall } from '../request/resource-call.js'
+import type { ResourceCall } from '../request/resource-request-and-response.js'
 import { keyOf } from '../resources/catalogue.js'
 import { formatStoreFailure } from '../storage/store-client.js'
 import type { Registry } from '../verbs/handler-dependencies.js'
-import { awaitRevision } from '../verbs/resource-version.js'
+import { awaitRevision } from '../verbs/wait-for-resource-version.js'
 import { isExternalNode, kubeletRouteOf, sendRelay } from './kubelet-connection.js'
 import { parseLogOptions, resolveContainerName } from './log-options.js'
 

@@ -4,9 +4,9 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { errors } from '../../object/index.js'
 import type { IncomingRequest } from '../request/incoming-request.js'
-import type { ResourceCall } from '../request/resource-call.js'
+import type { ResourceCall } from '../request/resource-request-and-response.js'
 import type { Registry } from '../verbs/handler-dependencies.js'
-import { awaitRevision } from '../verbs/resource-version.js'
+import { awaitRevision } from '../verbs/wait-for-resource-version.js'
 import { kubeletRouteOf, type RelayRoute } from './kubelet-connection.js'
 
 /** Matches a node name with an optional scheme and port, such as `worker-1` or `https:worker-1:10250`. */

@@ -13,10 +13,10 @@ import { prefixOf } from '../../network/index.js'
 import { errors, type StatusError } from '../../object/index.js'
 import { getCachedCoreObject, parsePortNumber, pickServiceEndpoint } from '../remote/service-endpoints.js'
 import type { IncomingRequest } from '../request/incoming-request.js'
-import type { HttpReply, ResourceCall } from '../request/resource-call.js'
+import type { HttpReply, ResourceCall } from '../request/resource-request-and-response.js'
 import { entriesOf, memoizePerEntry } from '../storage/cache-lookup.js'
 import type { Registry } from '../verbs/handler-dependencies.js'
-import { awaitRevision } from '../verbs/resource-version.js'
+import { awaitRevision } from '../verbs/wait-for-resource-version.js'
 import { type RelayRoute, relayHeaders } from './kubelet-connection.js'
 
 const responseBytesMax = 16 << 20

@@ -9,15 +9,15 @@ import { entriesOfParent, entriesOfScale } from '../apply/scale-managed-fields.j
 import { isApply } from '../request/content-negotiation.js'
 import { convertEntries, objectInVersion } from '../request/conversion.js'
 import { decodeObject, type ExpectedType, fieldValidationOf, isDryRun } from '../request/decoding.js'
-import { addWarnings, type HttpReply, type ResourceCall } from '../request/resource-call.js'
+import { addWarnings, type HttpReply, type ResourceCall } from '../request/resource-request-and-response.js'
 import { formatReply, toAcceptedShape } from '../request/serializer.js'
 import { keyOf } from '../resources/catalogue.js'
 import { Applier } from '../verbs/apply.js'
 import { guaranteedUpdate, preconditionFailure } from '../verbs/guaranteed-update.js'
 import type { Registry } from '../verbs/handler-dependencies.js'
 import { createPatchFunction } from '../verbs/patch.js'
-import { awaitRevision } from '../verbs/resource-version.js'
 import { checkNames, checkUid, decideAdmittedUpdate } from '../verbs/update.js'
+import { awaitRevision } from '../verbs/wait-for-resource-version.js'
 
 const expected: ExpectedType = { apiVersion: 'autoscaling/v1', kind: 'Scale', schemaName: 'io.k8s.api.autoscaling.v1.Scale' }
 

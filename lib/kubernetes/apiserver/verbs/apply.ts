@@ -28,7 +28,7 @@ import { excludeLastAppliedConflicts, kubectlManager, updateLastApplied } from '
 import { type ApplyConfiguration, formatGroupVersionKind, readConfiguration } from '../apply/parse-apply-body.js'
 import { checkObject, type ExpectedType, expectedTypeOf, fieldValidationOf, isDryRun } from '../request/decoding.js'
 import { queryFlag } from '../request/request-info.js'
-import type { HttpReply, ResourceCall } from '../request/resource-call.js'
+import type { HttpReply, ResourceCall } from '../request/resource-request-and-response.js'
 import type { Registry } from './handler-dependencies.js'
 import { checkNames, decideUpdate, updateOrCreate } from './update.js'
 

@@ -4,7 +4,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ComponentStatus, type Lease, leaseKind } from '../../kinds/index.js'
 import { type ApiObject, errors, parseTime } from '../../object/index.js'
-import type { HttpReply, ResourceCall } from '../request/resource-call.js'
+import type { HttpReply, ResourceCall } from '../request/resource-request-and-response.js'
 import { ResponseSerializer } from '../request/serializer.js'
 import { cachedEntry } from '../storage/cache-lookup.js'
 import type { Storage } from '../storage/storage-dependencies.js'

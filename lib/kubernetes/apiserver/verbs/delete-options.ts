@@ -5,7 +5,7 @@ import { type DeleteOptions, decodeErrorText, errors, type FieldError, field } f
 import type { Scheme } from '../apply/cross-version-ownership.js'
 import { parseBody } from '../request/decoding.js'
 import { type Query, queryFlag } from '../request/request-info.js'
-import { addWarnings, type ResourceCall } from '../request/resource-call.js'
+import { addWarnings, type ResourceCall } from '../request/resource-request-and-response.js'
 import { queryInteger } from './list-options.js'
 
 const schemaName = 'io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions'

@@ -2,7 +2,7 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiObject, type DeleteOptions, errors } from '../../object/index.js'
-import type { HttpReply, ResourceCall } from '../request/resource-call.js'
+import type { HttpReply, ResourceCall } from '../request/resource-request-and-response.js'
 import { statusReply } from '../request/serializer.js'
 import { decideDeletion, deleteOptionsForAdmission, isReadyForRemoval } from '../resources/deletion-rules.js'
 import type { CacheEntry } from '../storage/watch-cache/entry.js'

@@ -4,14 +4,14 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { errors, type StatusError } from '../../object/index.js'
 import { jsonType } from '../request/content-negotiation.js'
 import { convertEntries } from '../request/conversion.js'
-import type { HttpReply, ResourceCall } from '../request/resource-call.js'
+import type { HttpReply, ResourceCall } from '../request/resource-request-and-response.js'
 import { ResponseSerializer } from '../request/serializer.js'
 import { keyOf } from '../resources/catalogue.js'
 import type { CacheEntry } from '../storage/watch-cache/entry.js'
 import type { Registry } from './handler-dependencies.js'
 import { parseListOptions } from './list-options.js'
 import { type ListPage, readPage } from './list-pagination.js'
-import { awaitRevision } from './resource-version.js'
+import { awaitRevision } from './wait-for-resource-version.js'
 
 export function* get(registry: Registry, call: ResourceCall): Flow<HttpReply> {
   const { resource, target, query } = call

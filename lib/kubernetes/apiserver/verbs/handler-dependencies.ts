@@ -4,7 +4,7 @@ import type { ParallelFlows } from '../../../runtime/actor/index.js'
 import type { AdmissionChain } from '../admission/chain.js'
 import type { Scheme } from '../apply/cross-version-ownership.js'
 import type { AuthorizationContext } from '../authorization/authorizer.js'
-import type { NewerFeatureTracker } from '../resources/newer-feature-tracker.js'
+import type { NewerFeatureTracker } from '../resources/track-use-of-newer-features.js'
 import type { Storage } from '../storage/storage-dependencies.js'
 
 export interface Registry extends Storage, Scheme {

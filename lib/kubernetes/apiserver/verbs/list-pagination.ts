@@ -9,15 +9,15 @@ import { unpackedLength } from '../../../runtime/std/index.js'
 import type { StoreRangeResponse } from '../../../store/storage/index.js'
 import { errors, type ListMeta } from '../../object/index.js'
 import { convertCachedEntries, convertEntries } from '../request/conversion.js'
-import type { ResourceCall } from '../request/resource-call.js'
+import type { ResourceCall } from '../request/resource-request-and-response.js'
 import type { ResponseSerializer } from '../request/serializer.js'
 import type { CacheEntry } from '../storage/watch-cache/entry.js'
 import { prefixEnd } from '../storage/watch-cache/watch-cache.js'
 import { encodeContinueToken, parseContinueToken } from './continue-token.js'
 import type { Registry } from './handler-dependencies.js'
 import type { ListOptions } from './list-options.js'
-import { awaitRevision, parseRevision } from './resource-version.js'
 import { isListed, preloadSelectorValues, type Selection, selectionOf, visitSelected } from './selector-matching.js'
+import { awaitRevision, parseRevision } from './wait-for-resource-version.js'
 
 const storePageMax = 1000 // The maximum number of keys per store read, when the cache cannot serve the list.
 /** An in-process component receives a page as one message. If its list has a limit, a page therefore also ends at this size. */

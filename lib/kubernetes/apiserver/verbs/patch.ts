@@ -40,7 +40,7 @@ import {
   fieldValidationOf,
   isDryRun
 } from '../request/decoding.js'
-import { addWarnings, type HttpReply, type ResourceCall } from '../request/resource-call.js'
+import { addWarnings, type HttpReply, type ResourceCall } from '../request/resource-request-and-response.js'
 import { entryReply } from './get-and-list.js'
 import { guaranteedUpdate } from './guaranteed-update.js'
 import type { Registry } from './handler-dependencies.js'

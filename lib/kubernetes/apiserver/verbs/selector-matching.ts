@@ -12,7 +12,7 @@ import {
   parseLabelSelector,
   type Selector
 } from '../../object/index.js'
-import type { ResourceCall } from '../request/resource-call.js'
+import type { ResourceCall } from '../request/resource-request-and-response.js'
 import type { ResponseSerializer } from '../request/serializer.js'
 import type { CacheEntry } from '../storage/watch-cache/entry.js'
 import type { IndexSpec } from '../storage/watch-cache/entry-index.js'

@@ -14,7 +14,7 @@ import { type ApiObject, errors, type StatusError } from '../../object/index.js'
 import type { TxnPart } from '../admission/plugin.js'
 import type { StoredChange } from '../context/request-history-entry.js'
 import { isApply } from '../request/content-negotiation.js'
-import type { ResourceCall } from '../request/resource-call.js'
+import type { ResourceCall } from '../request/resource-request-and-response.js'
 import type { Storage } from '../storage/storage-dependencies.js'
 import { formatStoreFailure } from '../storage/store-client.js'
 

@@ -6,7 +6,7 @@
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { errors } from '../../object/index.js'
 import { decide } from '../authorization/authorizer.js'
-import type { HttpReply, ResourceCall } from '../request/resource-call.js'
+import type { HttpReply, ResourceCall } from '../request/resource-request-and-response.js'
 import { statusReply } from '../request/serializer.js'
 import { keyOf } from '../resources/catalogue.js'
 import { formatStoreFailure } from '../storage/store-client.js'

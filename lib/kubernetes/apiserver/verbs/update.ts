@@ -22,12 +22,12 @@ import {
   shallowCopy,
   withSpellingOf
 } from '../../object/index.js'
-import { dedupOwnerReferences } from '../admission/metadata-repair.js'
+import { dedupOwnerReferences } from '../admission/fix-owners-and-managed-fields.js'
 import type { Admission } from '../admission/plugin.js'
 import { trackFieldsOnCreate, trackFieldsOnUpdate } from '../apply/field-ownership.js'
 import { decide, denialOf } from '../authorization/authorizer.js'
 import { decodeObject, expectedTypeOf, fieldValidationOf, isDryRun } from '../request/decoding.js'
-import { addWarnings, type HttpReply, type ResourceCall } from '../request/resource-call.js'
+import { addWarnings, type HttpReply, type ResourceCall } from '../request/resource-request-and-response.js'
 import { keyOf } from '../resources/catalogue.js'
 import { checkNamespace, createObject } from './create.js'
 import { entryReply } from './get-and-list.js'

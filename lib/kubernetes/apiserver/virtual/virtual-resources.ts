@@ -12,11 +12,11 @@ import { acceptsOnlyTableOrMetadata, jsonType } from '../request/content-negotia
 import { decodeObject, type ExpectedType, fieldValidationOf } from '../request/decoding.js'
 import type { IncomingRequest } from '../request/incoming-request.js'
 import type { Query, RequestTarget, ResourceRequest } from '../request/request-info.js'
-import type { HttpReply } from '../request/resource-call.js'
+import type { HttpReply } from '../request/resource-request-and-response.js'
 import { jsonReply } from '../request/serializer.js'
 import { reviewAccess, reviewLocalSubject, reviewRules, reviewSelf, reviewSubject, reviewToken } from './auth-reviews.js'
 import type { ScrapeContext } from './external-node-usage.js'
-import { createKabukiApiCall, type KabukiApiContext } from './kabuki-group/request.js'
+import { createKabukiApiCall, type KabukiApiContext } from './kabuki-group/forward-request-to-main-thread.js'
 import { serveKabukiApi } from './kabuki-group/verbs.js'
 import { nodeMetrics, podMetrics } from './resource-metrics.js'
 

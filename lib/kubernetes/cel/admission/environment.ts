@@ -3,7 +3,7 @@
 
 import type { Gates } from '../../feature-gates/index.js'
 import type { MessageTypeLookup, VariableTypes } from '../checking/checker.js'
-import { formatType, listOf, mapOf, type Type, types } from '../checking/typing.js'
+import { formatType, listOf, mapOf, type Type, types } from '../checking/static-datatype-definitions.js'
 import { type CompiledExpression, compileExpression } from '../compile.js'
 import { typesByName } from '../library/index.js'
 

@@ -31,7 +31,7 @@ import {
   typeOfType,
   types,
   unwrapOptional
-} from './typing.js'
+} from './static-datatype-definitions.js'
 import { moreGeneral, Unifier } from './unifier.js'
 
 export interface CheckedExpression {

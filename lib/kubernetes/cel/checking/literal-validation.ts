@@ -7,7 +7,7 @@ import { parseTimestamp } from '../library/time-format.js'
 import type { Call, Expression } from '../syntax/expression.js'
 import type { SourceError } from '../syntax/source-errors.js'
 import type { CheckedExpression } from './checker.js'
-import { formatType, isSameType, type Type, unwrapOptional } from './typing.js'
+import { formatType, isSameType, type Type, unwrapOptional } from './static-datatype-definitions.js'
 
 const secondsMax = 253_402_300_799n
 const secondsMin = -62_135_596_800n

@@ -3,7 +3,7 @@
 // It follows cel-go (checker/types.go): `dyn` is compatible with every type, null is compatible with nullable types,
 // and the less specific of two compatible types is kept.
 
-import { isDynOrError, isSameType, type Type, types, typeVariable } from './typing.js'
+import { isDynOrError, isSameType, type Type, types, typeVariable } from './static-datatype-definitions.js'
 
 const nullable = new Set(['optional', 'special', 'object', 'timestamp', 'duration'])
 

@@ -2,7 +2,7 @@
 // a CRD may have, so it matches cel-go (checker/cost.go) even where cel-go is needlessly generous or strict.
 
 import type { CheckedExpression } from '../checking/checker.js'
-import { type Type, unwrapOptional } from '../checking/typing.js'
+import { type Type, unwrapOptional } from '../checking/static-datatype-definitions.js'
 import type { Overload } from '../library/index.js'
 import {
   accumulatorName,

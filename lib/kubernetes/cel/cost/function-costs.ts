@@ -4,7 +4,7 @@
 // The numbers come from upstream, because they decide which validation rules a CRD may have (apiserver,
 // pkg/cel/library/cost.go; cel-go, checker/cost.go and interpreter/runtimecost.go).
 
-import type { Type } from '../checking/typing.js'
+import type { Type } from '../checking/static-datatype-definitions.js'
 import type { Overload } from '../library/index.js'
 import { NamedFormat } from '../library/named-formats.js'
 import type { Expression } from '../syntax/expression.js'

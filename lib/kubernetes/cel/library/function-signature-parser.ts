@@ -1,7 +1,16 @@
 // Parses function signatures, which use the notation of upstream's error messages: `(int, int) -> int` for a global
 // function, or `string.(string) -> bool` for a member function. A single capital letter is a type variable.
 
-import { listOf, mapOf, opaqueType, optionalOf, type Type, typeOfType, types, typeVariable } from '../checking/typing.js'
+import {
+  listOf,
+  mapOf,
+  opaqueType,
+  optionalOf,
+  type Type,
+  typeOfType,
+  types,
+  typeVariable
+} from '../checking/static-datatype-definitions.js'
 import type { CostMeter } from '../values/cost-meter.js'
 import type { Value } from '../values/value.js'
 

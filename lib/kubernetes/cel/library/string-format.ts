@@ -1,7 +1,7 @@
 // Implements `'%d of %s'.format([1, 'x'])`, as cel-go's string library does for the English locale (ext/formatting.go).
 
 import { hexOf } from '../../../runtime/std/index.js'
-import { formatType } from '../checking/typing.js'
+import { formatType } from '../checking/static-datatype-definitions.js'
 import type { CostMeter } from '../values/cost-meter.js'
 import { typeOf } from '../values/runtime-typing.js'
 import { Duration, ErrorValue, List, MapValue, Timestamp, TypeValue, Uint, type Value } from '../values/value.js'

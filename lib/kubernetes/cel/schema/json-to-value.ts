@@ -2,12 +2,12 @@
 
 import { decodeBase64, getOwn, parseGoDuration } from '../../../runtime/std/index.js'
 import { deepEqual, isMap, parseTime, writeJson } from '../../object/index.js'
-import { type Type, types } from '../checking/typing.js'
+import { type Type, types } from '../checking/static-datatype-definitions.js'
 import { parseTimestamp } from '../library/time-format.js'
 import { equals } from '../values/comparison.js'
 import type { CostMeter } from '../values/cost-meter.js'
 import { Duration, ErrorValue, List, type MapEntry, type MapKey, MapValue, StructValue, Timestamp, type Value } from '../values/value.js'
-import { declarationOf, type TypeDeclaration } from './declaration.js'
+import { declarationOf, type TypeDeclaration } from './derive-datatype-and-size-limits.js'
 import { itemSchemaOf, mapValueSchemaOf, type RuleSchema, withTypeAndObjectMeta } from './json-schema.js'
 
 type Json = Readonly<Record<string, unknown>>

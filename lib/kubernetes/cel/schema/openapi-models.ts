@@ -2,8 +2,8 @@
 // resolved only when an expression uses it, because models can refer to each other in cycles.
 
 import type { Schema, Schemas } from '../../object/index.js'
-import { listOf, mapOf, type Type, types } from '../checking/typing.js'
-import { declarationOf } from './declaration.js'
+import { listOf, mapOf, type Type, types } from '../checking/static-datatype-definitions.js'
+import { declarationOf } from './derive-datatype-and-size-limits.js'
 import type { RuleSchema } from './json-schema.js'
 
 /** Returns the CEL type of a custom resource, or undefined if its schema does not define one. */

@@ -1,6 +1,6 @@
 // Implements equality and ordering of CEL values. Numbers of different types are compared by their numeric value.
 
-import { isSameType } from '../checking/typing.js'
+import { isSameType } from '../checking/static-datatype-definitions.js'
 import type { CostMeter } from './cost-meter.js'
 import {
   Duration,

@@ -3,7 +3,7 @@
 
 import { encodeBase64 } from '../../../runtime/std/index.js'
 import { narrowInt64 } from '../../object/index.js'
-import type { Type } from '../checking/typing.js'
+import type { Type } from '../checking/static-datatype-definitions.js'
 import { formatDuration, formatTimestamp } from '../library/time-format.js'
 import { equals } from './comparison.js'
 import type { CostMeter } from './cost-meter.js'

@@ -2,7 +2,7 @@
 //
 // An int is a bigint and a double is a number, so that the two are never confused.
 
-import type { Type } from '../checking/typing.js'
+import type { Type } from '../checking/static-datatype-definitions.js'
 import type { CostMeter } from './cost-meter.js'
 
 export type Value =

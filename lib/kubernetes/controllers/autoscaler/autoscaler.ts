@@ -18,8 +18,8 @@ import {
   setCondition
 } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
-import { formatMetricFailure, metricFailureReason } from './metric-messages.js'
-import { computeReplicasForMetric, type MetricContext } from './metrics.js'
+import { formatMetricFailure, metricFailureReason } from './format-metric-names-and-errors.js'
+import { computeReplicasForMetric, type MetricContext } from './propose-replicas-from-metrics.js'
 import { MetricError, type Tolerance } from './replica-calculator.js'
 import { emptyScalingHistory, normalizeDesiredReplicas, recordScaleEvent, type ScalingHistory } from './scaling-behavior.js'
 

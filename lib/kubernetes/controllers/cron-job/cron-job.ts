@@ -6,7 +6,7 @@ import { type EventRecorder, indexers, isNamespaceTerminating, referenceOf, reso
 import type { CronJob, Job } from '../../kinds/index.js'
 import { controllerOf, formatTime, isControlledBy, type ObjectReference, objectKey, parseTime, semanticEqual } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
-import { isJobFinished } from '../job/job-snapshot.js'
+import { isJobFinished } from '../job/classify-and-count-pods.js'
 import { buildJob, jobsOverHistoryLimit, planCronJob } from './cron-plan.js'
 
 export const cronJobController: ControllerDefinition = {

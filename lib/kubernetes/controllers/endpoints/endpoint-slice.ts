@@ -10,7 +10,6 @@ import { indexers, isNamespaceTerminating, resources } from '../../client/index.
 import type { Endpoint, EndpointSlice, Endpoints, Pod, Service } from '../../kinds/index.js'
 import { controllerReference, isBeingDeleted, matchesLabels, objectKey, sameMap, selectorOfMap, semanticEqual } from '../../object/index.js'
 import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
-import { isManagedByApiServer } from './built-in-services.js'
 import {
   type AddressType,
   addressTypesOf,
@@ -24,6 +23,7 @@ import {
   sliceManager
 } from './endpoint-plan.js'
 import { endpointSubsets, endpointsManagedByLabel, endpointsManager, overCapacityAnnotation } from './endpoint-subsets.js'
+import { isManagedByApiServer } from './is-service-managed-by-apiserver.js'
 import { indexSliceByService, removeSlices, type SliceMetadata, serviceKeyOf, writeSlices } from './slice-writer.js'
 import { TriggerTimeTracker, withTriggerTime } from './trigger-times.js'
 import { assignZones, cpuSharesByZone, wantsZoneHints } from './zone-hints.js'

@@ -4,10 +4,10 @@
 
 import type { JobStatus, Pod } from '../../kinds/index.js'
 import { type Condition, findCondition, formatTime } from '../../object/index.js'
+import { completionIndexOf, hasFailed, hasSucceeded, type JobSnapshot, uidOf } from './classify-and-count-pods.js'
 import { formatIndexSet, hasIndex, indexCount, indexSetOf, unionIndexSets } from './index-set.js'
 import { jobCondition } from './job-plan.js'
 import { matchPodFailurePolicy } from './job-policies.js'
-import { completionIndexOf, hasFailed, hasSucceeded, type JobSnapshot, uidOf } from './job-snapshot.js'
 
 export interface TrackingResult {
   readonly status: JobStatus

@@ -4,9 +4,6 @@
 import type { Job, Pod } from '../../kinds/index.js'
 import { type Condition, findCondition, formatTime, parseTime } from '../../object/index.js'
 import { jobDeletionOrder } from '../pods/pod-status-predicates.js'
-import { indexCount, missingIndexes, unionIndexSets } from './index-set.js'
-import { type BackoffRecord, podFinishTimeMs, remainingBackoffMs } from './job-back-off.js'
-import { matchPodFailurePolicy, matchSuccessPolicy } from './job-policies.js'
 import {
   completionIndexOf,
   hasFailed,
@@ -15,7 +12,10 @@ import {
   podIndexes,
   priorFailuresOf,
   replacesOnlyFailed
-} from './job-snapshot.js'
+} from './classify-and-count-pods.js'
+import { indexCount, missingIndexes, unionIndexSets } from './index-set.js'
+import { type BackoffRecord, podFinishTimeMs, remainingBackoffMs } from './job-back-off.js'
+import { matchPodFailurePolicy, matchSuccessPolicy } from './job-policies.js'
 
 export const jobCondition = (type: string, reason: string, message: string, nowMs: number): Condition => {
   const now = formatTime(nowMs)

@@ -2,8 +2,14 @@
 
 import type { Container, Job, Pod } from '../../kinds/index.js'
 import { type NewPod, podFromTemplate } from '../pods/pod-control.js'
+import {
+  failureCountAnnotation,
+  ignoredCountAnnotation,
+  indexAnnotation,
+  parseCountAnnotation,
+  trackingFinalizer
+} from './classify-and-count-pods.js'
 import { matchPodFailurePolicy } from './job-policies.js'
-import { failureCountAnnotation, ignoredCountAnnotation, indexAnnotation, parseCountAnnotation, trackingFinalizer } from './job-snapshot.js'
 
 const namePrefixLengthMax = 58 // A generated name has at most 63 characters, five of which are the random suffix.
 const indexVariable = 'JOB_COMPLETION_INDEX'

@@ -1,5 +1,5 @@
 // The Job controller runs pods until enough have succeeded or too many have failed. This file makes the API calls. The
-// decisions are in `job-snapshot.ts`, `job-plan.ts` and `finished-pod-accounting.ts`.
+// decisions are in `classify-and-count-pods.ts`, `job-plan.ts` and `finished-pod-accounting.ts`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type EventRecorder, indexers, resources } from '../../client/index.js'
@@ -20,10 +20,6 @@ import { applyAdoptionPlan, planAdoption } from '../pods/adoption.js'
 import { OwnedPods } from '../pods/owned-pods.js'
 import { PodControl, type PodControlFailure } from '../pods/pod-control.js'
 import { isPodReady } from '../pods/pod-status-predicates.js'
-import { countReleasedPods, finishJob, recordFinishedPods } from './finished-pod-accounting.js'
-import { type BackoffRecord, updateBackoffRecord } from './job-back-off.js'
-import { activeDeadlineAtMs, evaluateFinishedCondition, isComplete, jobCondition, planPods } from './job-plan.js'
-import { buildJobPod } from './job-pod.js'
 import {
   buildJobSnapshot,
   hasTrackingFinalizer,
@@ -32,7 +28,11 @@ import {
   type JobSnapshot,
   trackingFinalizer,
   uidOf
-} from './job-snapshot.js'
+} from './classify-and-count-pods.js'
+import { countReleasedPods, finishJob, recordFinishedPods } from './finished-pod-accounting.js'
+import { type BackoffRecord, updateBackoffRecord } from './job-back-off.js'
+import { activeDeadlineAtMs, evaluateFinishedCondition, isComplete, jobCondition, planPods } from './job-plan.js'
+import { buildJobPod } from './job-pod.js'
 
 export const jobController: ControllerDefinition = {
   name: 'job-controller',

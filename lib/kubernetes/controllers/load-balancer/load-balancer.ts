@@ -11,7 +11,7 @@ import type { LoadBalancerStatus, Service } from '../../kinds/index.js'
 import { addressIn } from '../../network/index.js'
 import { isBeingDeleted } from '../../object/index.js'
 import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
-import { isManagedByApiServer } from '../endpoints/built-in-services.js'
+import { isManagedByApiServer } from '../endpoints/is-service-managed-by-apiserver.js'
 
 export const serviceController: ControllerDefinition = {
   name: 'service-controller',

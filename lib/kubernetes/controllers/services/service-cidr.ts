@@ -10,7 +10,7 @@ import type { ServiceCIDR } from '../../kinds/index.js'
 import { defaultServiceCidrName, serviceRangeFinalizer, serviceRangeReady } from '../../names/index.js'
 import { type ApiObject, type Condition, findCondition, formatTime, isBeingDeleted, parseTime } from '../../object/index.js'
 import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
-import { canDeleteServiceCidr } from './service-cidr-plan.js'
+import { canDeleteServiceCidr } from './can-delete-service-cidr.js'
 
 export const serviceCidrController: ControllerDefinition = {
   name: 'service-cidr-controller',

@@ -2,9 +2,9 @@
 
 import { names } from '../../names/index.js'
 import type { ApiObject, FieldError } from '../../object/index.js'
+import { serveAsVersion } from '../bind-kind-to-feature-gates.js'
 import { defineKind } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
-import { serveAsVersion } from '../gated-kind.js'
 import type { Kind } from '../kind.js'
 import { mutableOperations } from './mutating-admission-policy.js'
 import { checkOperations } from './policy.js'

@@ -3,9 +3,9 @@
 
 import type { Gates } from '../../feature-gates/index.js'
 import { cloneJson, type FieldError, field } from '../../object/index.js'
+import { compileSchema } from './custom-resources/compile-crd-schema.js'
 import { decodeCustomObject } from './custom-resources/decoding.js'
 import { validateEmbeddedObjects } from './custom-resources/list-and-embedded-validation.js'
-import { compileSchema } from './custom-resources/object-schema.js'
 import { uncorrelated, validateValue } from './custom-resources/value-validation.js'
 import { itemSchemaOf, type JsonSchema } from './json-schema.js'
 import { isTrivialSchema } from './schema-normalization.js'

@@ -20,7 +20,7 @@ import {
   wideColumn
 } from '../../object/index.js'
 import { defaultPodTemplate } from '../core/pod-defaults.js'
-import type { PodTemplateSpec } from '../core/pod-spec.js'
+import type { PodTemplateSpec } from '../core/pod-spec-interfaces.js'
 import { workloadWarnings } from '../core/pod-warnings.js'
 import { defineKind, keepAllButStatus, keepStatus, specChanged, statusSubresource } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'

@@ -13,7 +13,7 @@ import {
   selectorOf,
   wideColumn
 } from '../../object/index.js'
-import type { PodTemplateSpec } from '../core/pod-spec.js'
+import type { PodTemplateSpec } from '../core/pod-spec-interfaces.js'
 import { checkPodTemplate } from '../core/pod-validation.js'
 import { FieldValidator, sortedByKey } from '../field-validator.js'
 import type { ScaleMapping } from '../kind.js'

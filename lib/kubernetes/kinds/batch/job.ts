@@ -26,7 +26,7 @@ import {
 } from '../../object/index.js'
 import { containerCells, containerColumns } from '../apps/workload-validation.js'
 import { defaultPodTemplate } from '../core/pod-defaults.js'
-import type { PodTemplateSpec } from '../core/pod-spec.js'
+import type { PodTemplateSpec } from '../core/pod-spec-interfaces.js'
 import { warnOfPodNames, warnOfTemplate } from '../core/pod-warnings.js'
 import { defineKind, resetStatus, specChanged, statusSubresource } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'

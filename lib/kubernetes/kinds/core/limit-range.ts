@@ -17,7 +17,7 @@ import { defineKind } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { roundResources } from './pod-defaults.js'
-import type { ResourceList } from './pod-spec.js'
+import type { ResourceList } from './pod-spec-interfaces.js'
 import { canOvercommit, checkContainerResourceName, checkResourceName } from './pod-spec-validation/resources.js'
 
 export interface LimitRange extends ApiObject {

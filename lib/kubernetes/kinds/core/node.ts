@@ -26,7 +26,7 @@ import type { Kind } from '../kind.js'
 import { checkCidr, checkFamilies } from '../validation.js'
 import { WarningCollector } from '../warnings.js'
 import { roundResources } from './pod-defaults.js'
-import type { ResourceList } from './pod-spec.js'
+import type { ResourceList } from './pod-spec-interfaces.js'
 import { taintEffects } from './pod-spec-validation/scheduling.js'
 
 export interface Node extends ApiObject {

@@ -24,9 +24,9 @@ import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
 import { WarningCollector } from '../warnings.js'
 import { roundResources } from './pod-defaults.js'
-import type { ResourceList, ResourceRequirements } from './pod-spec.js'
-import { checkClaimSpec, type DataSource } from './pod-spec-validation/claims.js'
+import type { ResourceList, ResourceRequirements } from './pod-spec-interfaces.js'
 import { isNativeResource } from './pod-spec-validation/resources.js'
+import { checkClaimSpec, type DataSource } from './pod-spec-validation/volume-and-resource-claims.js'
 import { warnOfFractionalBytes } from './pod-warnings.js'
 
 export interface PersistentVolumeClaim extends ApiObject {

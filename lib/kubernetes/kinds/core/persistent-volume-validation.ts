@@ -4,17 +4,17 @@
 import { dns1123LabelErrors, dns1123SubdomainErrors, formatQuantity, parseQuantity } from '../../object/index.js'
 import { type FieldValidator, sortedByKey } from '../field-validator.js'
 import type { PersistentVolumeSpec } from './persistent-volume.js'
-import type { NodeSelectorTerm, ResourceList } from './pod-spec.js'
-import { checkAccessModes, volumeModes } from './pod-spec-validation/claims.js'
-import { checkNodeSelector } from './pod-spec-validation/scheduling.js'
-import { checkNoBacksteps } from './pod-spec-validation/volume-paths.js'
+import type { NodeSelectorTerm, ResourceList } from './pod-spec-interfaces.js'
 import {
   checkDriverName,
   stringField,
   type VolumeSourceCheck,
   type VolumeSourceFields,
   volumePluginChecks
-} from './pod-spec-validation/volume-sources.js'
+} from './pod-spec-validation/rare-volume-sources.js'
+import { checkNodeSelector } from './pod-spec-validation/scheduling.js'
+import { checkAccessModes, volumeModes } from './pod-spec-validation/volume-and-resource-claims.js'
+import { checkNoBacksteps } from './pod-spec-validation/volume-paths.js'
 import { checkHostPath } from './pod-spec-validation/volumes.js'
 
 /** Validates the source as for a pod's volume, and also requires its secret reference to have a namespace. */

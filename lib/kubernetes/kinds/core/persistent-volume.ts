@@ -22,7 +22,7 @@ import { WarningCollector } from '../warnings.js'
 import { formatAccessModes, storageClassNameOf, warnOfClassAnnotation } from './persistent-volume-claim.js'
 import { checkVolumeSpec, sourceNames } from './persistent-volume-validation.js'
 import { defaultSources, roundResources } from './pod-defaults.js'
-import type { NodeSelectorTerm, ResourceList } from './pod-spec.js'
+import type { NodeSelectorTerm, ResourceList } from './pod-spec-interfaces.js'
 import { warnOfTerm } from './pod-warnings.js'
 
 export interface PersistentVolume extends ApiObject {

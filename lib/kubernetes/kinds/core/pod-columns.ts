@@ -12,8 +12,8 @@ import {
   type TableCell,
   wideColumn
 } from '../../object/index.js'
-import type { Container, Pod } from './pod-spec.js'
-import type { ContainerStatus } from './pod-status.js'
+import type { Container, Pod } from './pod-spec-interfaces.js'
+import type { ContainerStatus } from './pod-status-interfaces.js'
 
 export const podColumns = [
   nameColumn,

@@ -18,7 +18,7 @@ import type {
   ResourceRequirements,
   Toleration,
   Volume
-} from './pod-spec.js'
+} from './pod-spec-interfaces.js'
 
 const fileMode = 0o644
 const hourSeconds = 3600

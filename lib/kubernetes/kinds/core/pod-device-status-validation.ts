@@ -3,8 +3,8 @@
 import { getOwn } from '../../../runtime/std/index.js'
 import { byteLength, dns1123LabelErrors, dns1123SubdomainErrors } from '../../object/index.js'
 import type { FieldValidator } from '../field-validator.js'
-import type { Container, Pod } from './pod-spec.js'
-import type { ContainerStatus, PodStatus } from './pod-status.js'
+import type { Container, Pod } from './pod-spec-interfaces.js'
+import type { ContainerStatus, PodStatus } from './pod-status-interfaces.js'
 
 const messageBytesMax = 1024
 

@@ -5,7 +5,7 @@ import { type ApiObject, type FieldError, semanticEqual } from '../../object/ind
 import { keepSpecAndMetadata } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { SubresourceStrategy } from '../kind.js'
-import type { Pod } from './pod-spec.js'
+import type { Pod } from './pod-spec-interfaces.js'
 import { mirrorAnnotation } from './pod-spec-validation/annotations.js'
 
 export const ephemeralContainersStrategy: SubresourceStrategy = {

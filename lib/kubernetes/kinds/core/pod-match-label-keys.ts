@@ -3,7 +3,7 @@
 // `mutateTopologySpreadConstraints` in registry/core/pod).
 
 import type { LabelSelector } from '../../object/index.js'
-import type { Pod, PodAffinity, PodAffinityTerm } from './pod-spec.js'
+import type { Pod, PodAffinity, PodAffinityTerm } from './pod-spec-interfaces.js'
 
 type Labels = Readonly<Record<string, string>> | undefined
 

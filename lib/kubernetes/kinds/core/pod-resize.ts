@@ -8,7 +8,7 @@ import { keepSpecAndMetadata } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { SubresourceStrategy } from '../kind.js'
 import { completePodResources, hasPodResources, qosClassOf } from './pod-resource-defaults.js'
-import type { Container, Pod, PodSpec, ResourceList, ResourceRequirements } from './pod-spec.js'
+import type { Container, Pod, PodSpec, ResourceList, ResourceRequirements } from './pod-spec-interfaces.js'
 import { mirrorAnnotation } from './pod-spec-validation/annotations.js'
 
 const containerLists = ['initContainers', 'containers'] as const

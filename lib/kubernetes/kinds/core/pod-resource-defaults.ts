@@ -3,7 +3,7 @@
 import type { Gates } from '../../feature-gates/index.js'
 import { compareQuantities, formatQuantity, parseQuantity, type Quantity } from '../../object/index.js'
 import { computeQosClass, podLimits, podRequests } from '../../usage/index.js'
-import type { PodSpec, ResourceList, ResourceRequirements } from './pod-spec.js'
+import type { PodSpec, ResourceList, ResourceRequirements } from './pod-spec-interfaces.js'
 import { isHugePages } from './pod-spec-validation/resources.js'
 
 /**

@@ -5,8 +5,8 @@ import { dns1123SubdomainErrors, type FieldError, qualifiedNameErrors, rangeMess
 import { FieldValidator } from '../field-validator.js'
 import { checkFamilies, checkImmutable, checkIP, int32Max } from '../validation.js'
 import { checkDeviceStatuses } from './pod-device-status-validation.js'
-import type { Container, Pod, PodSpec } from './pod-spec.js'
-import type { ContainerStatus, PodStatus } from './pod-status.js'
+import type { Container, Pod, PodSpec } from './pod-spec-interfaces.js'
+import type { ContainerStatus, PodStatus } from './pod-status-interfaces.js'
 import { checkImmutableAnnotations } from './pod-update-validation.js'
 import { mayRestartAll, shouldRestart } from './restart-policy.js'
 

@@ -8,7 +8,7 @@ import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { WarningCollector } from '../warnings.js'
 import { defaultPodTemplate } from './pod-defaults.js'
-import type { PodTemplateSpec } from './pod-spec.js'
+import type { PodTemplateSpec } from './pod-spec-interfaces.js'
 import { checkPodTemplate } from './pod-validation.js'
 import { warnOfTemplate } from './pod-warnings.js'
 

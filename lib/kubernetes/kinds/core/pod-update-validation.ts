@@ -5,7 +5,7 @@ import { getOwn } from '../../../runtime/std/index.js'
 import { type FieldError, type ObjectMeta, rangeMessage, semanticEqual } from '../../object/index.js'
 import { FieldValidator } from '../field-validator.js'
 import { int32Max } from '../validation.js'
-import type { Affinity, Container, NodeSelectorTerm, Pod, PodSpec } from './pod-spec.js'
+import type { Affinity, Container, NodeSelectorTerm, Pod, PodSpec } from './pod-spec-interfaces.js'
 import { appArmorPrefix, mirrorAnnotation } from './pod-spec-validation/annotations.js'
 
 const immutableSpecMessage =

@@ -3,8 +3,17 @@
 
 import { dns1123LabelErrors, field, type ObjectMeta, parseQuantity } from '../../object/index.js'
 import { WarningCollector } from '../warnings.js'
-import { annotatedContainers, appArmorWarning } from './pod-app-armor.js'
-import type { Container, NodeSelectorTerm, Pod, PodAffinity, PodAffinityTerm, PodSpec, PodTemplateSpec, ResourceList } from './pod-spec.js'
+import { annotatedContainers, appArmorWarning } from './convert-app-armor-annotations.js'
+import type {
+  Container,
+  NodeSelectorTerm,
+  Pod,
+  PodAffinity,
+  PodAffinityTerm,
+  PodSpec,
+  PodTemplateSpec,
+  ResourceList
+} from './pod-spec-interfaces.js'
 import { appArmorPrefix, seccompPod, seccompPrefix } from './pod-spec-validation/annotations.js'
 import { warnOfPorts } from './pod-spec-validation/port-warnings.js'
 import { warnOfVolume } from './pod-spec-validation/volume-warnings.js'

@@ -19,7 +19,7 @@ import { defineKind, scaleSubresource, specChanged, statusSubresource } from '..
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { defaultPodTemplate } from './pod-defaults.js'
-import type { PodTemplateSpec } from './pod-spec.js'
+import type { PodTemplateSpec } from './pod-spec-interfaces.js'
 import { checkPodTemplate } from './pod-validation.js'
 import { workloadWarnings } from './pod-warnings.js'
 

@@ -21,7 +21,7 @@ import { defineKind, statusSubresource } from '../define-kind.js'
 import { FieldValidator, nonNegativeMessage } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { roundResources } from './pod-defaults.js'
-import type { ResourceList } from './pod-spec.js'
+import type { ResourceList } from './pod-spec-interfaces.js'
 import { checkResourceName, isHugePages, isNativeResource } from './pod-spec-validation/resources.js'
 
 export interface ResourceQuota extends ApiObject {

@@ -1,7 +1,7 @@
 // Decides whether a container that has exited is restarted. The API server and the kubelet share these pure functions
 // because they must agree.
 
-import type { Container, PodSpec, RestartRule } from './pod-spec.js'
+import type { Container, PodSpec, RestartRule } from './pod-spec-interfaces.js'
 
 /**
  * As in upstream's `ContainerShouldRestart` (pkg/api/v1/pod/util.go), the container's rules take precedence, then its

@@ -3,7 +3,7 @@
 import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, column, type FieldError, labelName, nameColumn } from '../../object/index.js'
-import type { ResourceList, Toleration } from '../core/pod-spec.js'
+import type { ResourceList, Toleration } from '../core/pod-spec-interfaces.js'
 import { checkOverhead } from '../core/pod-spec-validation/resources.js'
 import { checkToleration } from '../core/pod-spec-validation/scheduling.js'
 import { defineKind } from '../define-kind.js'

@@ -2,7 +2,7 @@
 // the same values are rejected with different messages (apimachinery, pkg/api/validate).
 
 import { dns1123LabelErrors, dns1123SubdomainErrors, type NameCheck } from '../../object/index.js'
-import { checkDriverName } from '../core/pod-spec-validation/volume-sources.js'
+import { checkDriverName } from '../core/pod-spec-validation/rare-volume-sources.js'
 import type { FieldValidator } from '../field-validator.js'
 
 export const usesRevisedStrategies = ({ gates }: FieldValidator): boolean => gates.has('DRARevisedStrategies')

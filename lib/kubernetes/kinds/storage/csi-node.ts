@@ -2,7 +2,7 @@
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, byteLength, column, type FieldError, nameColumn, qualifiedNameErrors } from '../../object/index.js'
-import { checkDriverName } from '../core/pod-spec-validation/volume-sources.js'
+import { checkDriverName } from '../core/pod-spec-validation/rare-volume-sources.js'
 import { defineKind, keepSpecAndMetadata, keepStatus, resetStatus, specAndMetadataFields, statusSubresource } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'

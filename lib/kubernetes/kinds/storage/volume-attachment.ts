@@ -14,7 +14,7 @@ import {
 } from '../../object/index.js'
 import type { PersistentVolumeSpec } from '../core/persistent-volume.js'
 import { checkInlineVolumeSpec } from '../core/persistent-volume-validation.js'
-import { checkDriverName } from '../core/pod-spec-validation/volume-sources.js'
+import { checkDriverName } from '../core/pod-spec-validation/rare-volume-sources.js'
 import { defineKind, keepSpecAndMetadata, specAndMetadataFields, statusSubresource } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'

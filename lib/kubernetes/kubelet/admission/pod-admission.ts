@@ -10,7 +10,7 @@ import type { Gates } from '../../feature-gates/index.js'
 import type { Node, Pod } from '../../kinds/index.js'
 import { type NodeFacts as KnownNode, nodeFactsOf } from '../../scheduler/index.js'
 import type { NodePressure } from '../eviction/node-pressure.js'
-import { type KubeletNodeConfig, newNode } from '../node/status.js'
+import { type KubeletNodeConfig, newNode } from '../node/build-node-status-and-lease.js'
 import type { ResizeRejection } from '../pods/resize.js'
 import {
   checkPodFits,

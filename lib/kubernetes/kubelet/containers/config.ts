@@ -14,9 +14,9 @@ import type {
   PulledImage,
   VolumeFiles
 } from '../container-runtime-interface.js'
-import { containersOf, isSidecar } from '../container-view.js'
+import { containersOf, isSidecar } from '../container-state-snapshot.js'
 import { expandVariables } from '../inputs/environment.js'
-import { capacityDefault } from '../node/status.js'
+import { capacityDefault } from '../node/build-node-status-and-lease.js'
 import type { ContainerAllocateResponse } from '../plugins/device-plugins/messages.js'
 import { formatPod, type PodHost } from '../pod-worker-dependencies.js'
 import { imageFiles } from '../volumes/image-volume.js'

@@ -6,7 +6,7 @@
 import type { Container, Pod } from '../../kinds/index.js'
 import { quantity, unitValue } from '../../object/index.js'
 import { podRequests, storedQosClass } from '../../usage/index.js'
-import { isSidecar } from '../container-view.js'
+import { isSidecar } from '../container-state-snapshot.js'
 
 const guaranteed = -997
 const bestEffort = 1000

@@ -17,7 +17,7 @@ import {
   isSidecar,
   newContainerView,
   removedForRestart
-} from '../container-view.js'
+} from '../container-state-snapshot.js'
 
 export function recoverContainerViews(
   pod: Pod,

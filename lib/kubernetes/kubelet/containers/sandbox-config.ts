@@ -3,8 +3,8 @@
 import type { Pod } from '../../kinds/index.js'
 import { withSecondaryAddress } from '../../network/index.js'
 import type { PodIdentity, RuntimeEvent, SandboxConfig } from '../container-runtime-interface.js'
-import { containersOf } from '../container-view.js'
-import type { KubeletNodeConfig } from '../node/status.js'
+import { containersOf } from '../container-state-snapshot.js'
+import type { KubeletNodeConfig } from '../node/build-node-status-and-lease.js'
 import { hostnameOf, hostsFile } from './hosts-file.js'
 import { resolvConf } from './resolv-conf.js'
 

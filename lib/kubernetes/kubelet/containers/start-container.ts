@@ -4,10 +4,10 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Pod } from '../../kinds/index.js'
 import type { PulledImage } from '../container-runtime-interface.js'
-import type { ContainerRun } from '../container-view.js'
+import type { ContainerRun } from '../container-state-snapshot.js'
 import { formatGoDuration } from '../crash-back-off.js'
+import { fetchEnvironment } from '../inputs/fetch-volume-and-env-sources.js'
 import { withMissingInputHint } from '../inputs/missing-input-hint.js'
-import { fetchEnvironment } from '../inputs/pod-inputs.js'
 import { eventReferenceOf, formatPod, type PodHost } from '../pod-worker-dependencies.js'
 import { hasPath, imageFiles } from '../volumes/image-volume.js'
 import {

@@ -6,12 +6,12 @@
 
 import { type Delay, delay, type Flow, type FlowHandle } from '../../../runtime/actor/index.js'
 import type { Container, LifecycleHandler, Pod } from '../../kinds/index.js'
-import type { ContainerView, PodTermination, PodView } from '../container-view.js'
+import type { ContainerView, PodTermination, PodView } from '../container-state-snapshot.js'
 import { type ContainerStop, isReadyToTerminate } from '../pod-sync-plan.js'
 import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
 import { isSimulated } from '../probes/prober.js'
-import type { ContainerRecord } from './container-record.js'
-import { graceMs, graceSecondsMin, killingEventMessage, runHook } from './termination.js'
+import type { ContainerRecord } from './container-spec-and-back-offs.js'
+import { graceMs, graceSecondsMin, killingEventMessage, runHook } from './grace-periods-hooks-and-deletion.js'
 
 const killRepeatMs = 5_000 // SIGKILL is repeated at this interval until the container exits.
 

@@ -5,7 +5,7 @@ import { decodeBase64, decodeUtf8 } from '../../../runtime/std/index.js'
 import { resources } from '../../client/index.js'
 import type { Pod, Secret } from '../../kinds/index.js'
 import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
-import { fetchAll } from './pod-inputs.js'
+import { fetchAll } from './fetch-volume-and-env-sources.js'
 
 const dataKeyBySecretType = new Map([
   ['kubernetes.io/dockerconfigjson', '.dockerconfigjson'],

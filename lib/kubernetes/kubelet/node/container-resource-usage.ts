@@ -14,7 +14,7 @@ import {
 import type { Container, Pod } from '../../kinds/index.js'
 import { parseQuantity } from '../../object/index.js'
 import type { ObservedUsage } from '../container-runtime-interface.js'
-import type { ContainerView } from '../container-view.js'
+import type { ContainerView } from '../container-state-snapshot.js'
 
 /**
  * Overrides CPU usage: `250m` for every container of the pod, or `app=250m,proxy=10m` per container. It may change

@@ -4,7 +4,7 @@ import { familyOf } from '../../../runtime/std/index.js'
 import { type GateConfig, gatesOf } from '../../feature-gates/index.js'
 import type { ResourceList } from '../../kinds/index.js'
 import { nodeAddressIn } from '../../network/index.js'
-import { capacityDefault, type KubeletNodeConfig } from './status.js'
+import { capacityDefault, type KubeletNodeConfig } from './build-node-status-and-lease.js'
 
 export interface NodeArgs {
   readonly node: string

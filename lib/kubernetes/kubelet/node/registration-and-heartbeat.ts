@@ -23,7 +23,7 @@ import {
   podRanges,
   withPlugins,
   withRuntime
-} from './status.js'
+} from './build-node-status-and-lease.js'
 
 /** The intervals of a node's periodic work, in cluster time. */
 export interface NodeIntervals {

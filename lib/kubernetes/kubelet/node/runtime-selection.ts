@@ -3,7 +3,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Pod } from '../../kinds/index.js'
 import type { ContainerRuntime } from '../container-runtime-interface.js'
-import { containersOf } from '../container-view.js'
+import { containersOf } from '../container-state-snapshot.js'
 
 export class NodeRuntimes {
   readonly all: readonly ContainerRuntime[]

@@ -2,7 +2,7 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { ClientContext, NodeUsage } from '../../client/index.js'
-import { containersOf } from '../container-view.js'
+import { containersOf } from '../container-state-snapshot.js'
 import type { Evictor } from '../eviction/evictor.js'
 import type { PodWorker } from '../pods/worker.js'
 import type { PodWorkers } from '../pods/workers.js'

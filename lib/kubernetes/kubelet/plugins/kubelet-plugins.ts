@@ -4,7 +4,7 @@
 import type { GrpcCall } from '../../../io/grpc/index.js'
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { Pod } from '../../kinds/index.js'
-import type { PluginStatus } from '../node/status.js'
+import type { PluginStatus } from '../node/build-node-status-and-lease.js'
 import { CsiDrivers, type CsiDriversOptions } from './csi/csi-drivers.js'
 import { DevicePlugins, type DevicePluginsOptions } from './device-plugins/device-plugins.js'
 import { DraDrivers, type DraDriversOptions } from './dra/dra-drivers.js'

@@ -16,13 +16,13 @@ import {
   type PodView,
   removedForRestart,
   willRestart
-} from '../container-view.js'
-import { addRecords, type ContainerRecord, updateRecord } from '../containers/container-record.js'
-import { ContainerPauses } from '../containers/pause-faults.js'
+} from '../container-state-snapshot.js'
+import { addRecords, type ContainerRecord, updateRecord } from '../containers/container-spec-and-back-offs.js'
+import { runHook } from '../containers/grace-periods-hooks-and-deletion.js'
+import { ContainerPauses } from '../containers/pause-containers-during-faults.js'
 import { exitOf, recoverContainerViews, viewsForNewSandbox } from '../containers/pod-state-recovery.js'
 import { crashBackOffText, startContainer } from '../containers/start-container.js'
 import { ContainerStops, type ContainerStopsOwner } from '../containers/stop-containers.js'
-import { runHook } from '../containers/termination.js'
 import { nextBackOffEntry, retryAtMs } from '../crash-back-off.js'
 import type { ContainerStop } from '../pod-sync-plan.js'
 import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'

@@ -7,7 +7,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Container, Pod, PodSpec, ResourceRequirements } from '../../kinds/index.js'
 import { sameQuantities, sameQuantity } from '../../object/index.js'
-import { containersOf, type PodView } from '../container-view.js'
+import { containersOf, type PodView } from '../container-state-snapshot.js'
 import { resourcesOf } from '../containers/cgroup-resources.js'
 import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
 

@@ -2,7 +2,7 @@
 
 import type { Delay, Flow, FlowHandle } from '../../../runtime/actor/index.js'
 import type { Container, Pod } from '../../kinds/index.js'
-import type { ContainerView } from '../container-view.js'
+import type { ContainerView } from '../container-state-snapshot.js'
 import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
 import {
   awaitedProbe,

@@ -2,14 +2,14 @@
 // supported, and fail with an error in upstream's format.
 
 import { formatFamilies, prometheusContentType } from '../../../runtime/std/index.js'
-import { containersOf } from '../container-view.js'
+import { containersOf } from '../container-state-snapshot.js'
 import { pressureTransitionMs } from '../eviction/node-pressure.js'
 import { evictionHard } from '../eviction/thresholds.js'
+import { leaseDurationSeconds } from '../node/build-node-status-and-lease.js'
 import { nodeIntervalsDefault } from '../node/registration-and-heartbeat.js'
-import { leaseDurationSeconds } from '../node/status.js'
 import { findPod } from './exec-attach.js'
 import { kubeletPort } from './listener.js'
-import { errorResponse, type KubeletRoute } from './route.js'
+import { errorResponse, type KubeletRoute } from './route-interface.js'
 
 const formatDuration = (ms: number): string => (ms < 60_000 ? `${ms / 1000}s` : `${ms / 60_000}m0s`)
 

@@ -5,7 +5,7 @@ import type { NodeUsage, PodUsage } from '../../client/index.js'
 import { formatTime } from '../../object/index.js'
 import { diskBackedVolumes } from '../eviction/local-storage.js'
 import { capacityOf } from '../eviction/thresholds.js'
-import type { KubeletRouteDeps } from './route.js'
+import type { KubeletRouteDeps } from './route-interface.js'
 
 export interface DiskUsage {
   readonly node: object

@@ -7,7 +7,13 @@
 import { commandExitStatus } from '../../../io/http/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import type { PodWorker } from '../pods/worker.js'
-import { errorResponse, type KubeletResponse, type KubeletRoute, type KubeletRouteDeps, type KubeletRouteRequest } from './route.js'
+import {
+  errorResponse,
+  type KubeletResponse,
+  type KubeletRoute,
+  type KubeletRouteDeps,
+  type KubeletRouteRequest
+} from './route-interface.js'
 
 const openTimeoutMs = 35_000 // A client has 30 s to open its streams.
 

@@ -7,7 +7,14 @@
 import type { HttpRequest } from '../../../io/http/index.js'
 import type { Flow, FlowHandle } from '../../../runtime/actor/index.js'
 import type { KubeletAuth } from './auth.js'
-import { decodeUrlComponent, errorResponse, type KubeletResponse, type KubeletRoute, type KubeletRouteDeps, queryOf } from './route.js'
+import {
+  decodeUrlComponent,
+  errorResponse,
+  type KubeletResponse,
+  type KubeletRoute,
+  type KubeletRouteDeps,
+  queryOf
+} from './route-interface.js'
 import { routes } from './routes.js'
 
 const requestsMax = 4_096

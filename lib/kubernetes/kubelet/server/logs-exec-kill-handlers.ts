@@ -2,9 +2,9 @@
 
 import { type Flow, type Rejection, reject, type Sink, type Source } from '../../../runtime/actor/index.js'
 import type { ContainerRuntime, ExecResult, LogOptions } from '../container-runtime-interface.js'
-import { findLogSource } from '../containers/log-instance-selection.js'
+import { findLogSource } from '../containers/select-container-run-for-logs.js'
 import type { PodWorkers } from '../pods/workers.js'
-import type { ExecQuery, LogQuery, PodQuery } from './actor-message-bodies.js'
+import type { ExecQuery, LogQuery, PodQuery } from './pod-log-and-exec-queries.js'
 
 interface ContainerInstance {
   readonly id: string

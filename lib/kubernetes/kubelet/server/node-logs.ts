@@ -5,9 +5,9 @@
 // hostPath are not included.
 
 import type { Pod } from '../../kinds/index.js'
-import { type ContainerView, containersOf } from '../container-view.js'
+import { type ContainerView, containersOf } from '../container-state-snapshot.js'
 import { sendLog } from './pod-routes.js'
-import { errorResponse, type KubeletRoute } from './route.js'
+import { errorResponse, type KubeletRoute } from './route-interface.js'
 
 /** A pod together with the kubelet's view of its containers. */
 interface PodWithViews {

@@ -2,9 +2,9 @@
 
 import { ask, type Flow, type Outcome, type Source } from '../../../runtime/actor/index.js'
 import type { LogOptions } from '../container-runtime-interface.js'
-import { findLogSource } from '../containers/log-instance-selection.js'
+import { findLogSource } from '../containers/select-container-run-for-logs.js'
 import { findPod } from './exec-attach.js'
-import { errorResponse, type KubeletResponse, type KubeletRoute, type KubeletRouteDeps } from './route.js'
+import { errorResponse, type KubeletResponse, type KubeletRoute, type KubeletRouteDeps } from './route-interface.js'
 
 const writeTimeoutMs = 60_000
 

@@ -2,7 +2,7 @@
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { findPod } from './exec-attach.js'
-import { errorResponse, type KubeletResponse, type KubeletRoute } from './route.js'
+import { errorResponse, type KubeletResponse, type KubeletRoute } from './route-interface.js'
 
 const openTimeoutMs = 35_000
 

@@ -5,7 +5,7 @@ import { attach, exec } from './exec-attach.js'
 import { logs } from './node-logs.js'
 import { containerLogs, pods, runningPods } from './pod-routes.js'
 import { portForward } from './port-forward.js'
-import type { KubeletRoute } from './route.js'
+import type { KubeletRoute } from './route-interface.js'
 import { cadvisorMetrics, kubeletMetrics, resourceMetrics, summary } from './usage-routes.js'
 
 const healthz: KubeletRoute = { name: 'healthz', methods: ['GET'], serve: () => ({ status: 200, body: 'ok' }) }

@@ -13,7 +13,7 @@ import type { ContainerUsage, NodeUsage, PodUsage, ResourceUsage } from '../../c
 import { formatTime } from '../../object/index.js'
 import { sumUsage } from '../node/container-resource-usage.js'
 import { diskUsage } from './disk-usage.js'
-import type { KubeletResponse, KubeletRoute, KubeletRouteDeps } from './route.js'
+import type { KubeletResponse, KubeletRoute, KubeletRouteDeps } from './route-interface.js'
 import { collectVolumeUsage, volumeFamilies, volumeSummaryOf } from './volume-usage.js'
 
 const serveUsage = (type: string, textOf: (usage: NodeUsage, deps: KubeletRouteDeps) => string): KubeletRoute['serve'] =>

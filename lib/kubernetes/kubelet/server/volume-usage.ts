@@ -5,7 +5,7 @@ import type { MetricFamily, MetricSample } from '../../../runtime/std/index.js'
 import { formatTime } from '../../object/index.js'
 import { claimNameOf } from '../../volumes/index.js'
 import type { VolumeStats } from '../plugins/csi/messages.js'
-import type { KubeletRouteDeps } from './route.js'
+import type { KubeletRouteDeps } from './route-interface.js'
 
 type Amounts = Omit<VolumeStats['usage'][number], 'unit'>
 

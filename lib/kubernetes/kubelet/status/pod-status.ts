@@ -9,7 +9,14 @@ import type { Gates } from '../../feature-gates/index.js'
 import { type Container, type ContainerState, type ContainerStatus, mayRestartAll, type Pod, type PodStatus } from '../../kinds/index.js'
 import { withSecondaryAddress } from '../../network/index.js'
 import { type Condition, findCondition, formatTime } from '../../object/index.js'
-import { type ContainerRun, findRestartAllCause, isSidecar, type PodTermination, type PodView, viewOf } from '../container-view.js'
+import {
+  type ContainerRun,
+  findRestartAllCause,
+  isSidecar,
+  type PodTermination,
+  type PodView,
+  viewOf
+} from '../container-state-snapshot.js'
 import { isInitialized } from '../pod-sync-plan.js'
 import { setPodResources } from './pod-resources.js'
 

@@ -10,8 +10,8 @@ import { BackOff, resources } from '../../client/index.js'
 import type { PersistentVolume, Pod, Volume } from '../../kinds/index.js'
 import { claimNameOf, claimNamesOf, localVolumesPath } from '../../volumes/index.js'
 import { resolvedFlow, type VolumeFiles } from '../container-runtime-interface.js'
+import { downwardApiContext, type FetchedToken, fetchAll, fetchToken } from '../inputs/fetch-volume-and-env-sources.js'
 import { withMissingInputHint } from '../inputs/missing-input-hint.js'
-import { downwardApiContext, type FetchedToken, fetchAll, fetchToken } from '../inputs/pod-inputs.js'
 import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
 import { CertificateSources, hasCertificates } from './certificate-sources.js'
 import { type ClaimedVolume, localPath } from './claimed-volume.js'
@@ -19,8 +19,8 @@ import type { ProjectedKind, ProjectedObject } from './configmap-secret-watches.
 import { CsiVolumes } from './csi-volumes.js'
 import { describeDataLoss } from './data-loss-warning.js'
 import { type ExpandableVolume, expandVolume } from './expansion.js'
-import { withHostMounts } from './host-mounts.js'
 import { imageFiles } from './image-volume.js'
+import { withHostMounts } from './mounts-from-command-line.js'
 import {
   buildPodVolumes,
   type MountFailure,

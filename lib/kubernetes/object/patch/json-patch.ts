@@ -6,8 +6,8 @@
 // and `__proto__` are ordinary fields.
 
 import type { Json } from '../api-object.js'
-import { writeJson } from '../exact-json.js'
-import { cloneJson, deepEqual, isMap, setOwn } from '../json-values-and-metadata.js'
+import { cloneJson, deepEqual, isMap, setOwn } from '../compare-clone-and-validate-metadata.js'
+import { writeJson } from '../json-with-big-integers.js'
 import { byteLength } from '../name-validation.js'
 import { checkSizeLimits } from '../size-limits.js'
 import { badRequest } from '../status-errors.js'

@@ -1,7 +1,7 @@
 // JSON merge patch (RFC 7386): null removes, objects merge, everything else replaces.
 
 import type { Json } from '../api-object.js'
-import { cloneJson, isMap, setOwn, shallowCopy } from '../json-values-and-metadata.js'
+import { cloneJson, isMap, setOwn, shallowCopy } from '../compare-clone-and-validate-metadata.js'
 import { type JsonObject, PatchError, type PatchResult, patchDepthMax, toStatusError } from './result.js'
 
 export function applyMergePatch(target: Json, patch: Json): PatchResult {

@@ -6,8 +6,8 @@
 // Neither input is modified, and the result shares values with both.
 
 import type { Json } from '../api-object.js'
+import { deepEqual, isMap, setOwn, shallowCopy } from '../compare-clone-and-validate-metadata.js'
 import { goText, goType } from '../go-format.js'
-import { deepEqual, isMap, setOwn, shallowCopy } from '../json-values-and-metadata.js'
 import type { Schema, Schemas } from '../schema.js'
 import { type MergeItem, mergeLists, orderList, requireKey, unknownDirective } from './list-merge.js'
 import { type JsonObject, PatchError, type PatchResult, patchDepthMax, toStatusError } from './result.js'

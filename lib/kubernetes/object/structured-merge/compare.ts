@@ -5,7 +5,7 @@
 // directly in its stored order.
 
 import { addToMultimap, getOwn } from '../../../runtime/std/index.js'
-import { deepEqual, isMap } from '../json-values-and-metadata.js'
+import { deepEqual, isMap } from '../compare-clone-and-validate-metadata.js'
 import type { Schema, Schemas } from '../schema.js'
 import { type CompiledField, type CompiledSchema, compiledSchema } from './compiled-schema.js'
 import { emptySet, type FieldSet, isMember, selfStep, withOrderedSteps } from './field-set.js'

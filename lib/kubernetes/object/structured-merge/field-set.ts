@@ -6,8 +6,8 @@
 // members below it. Sets are immutable, and results share nodes with their inputs.
 
 import type { FieldsV1 } from '../api-object.js'
-import { readJson, writeJson } from '../exact-json.js'
 import { parseJson } from '../json-errors.js'
+import { readJson, writeJson } from '../json-with-big-integers.js'
 
 export type FieldSet = FieldsV1
 

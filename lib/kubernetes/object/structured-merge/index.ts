@@ -1,6 +1,5 @@
 // Merges, compares and prunes objects field by field according to their schema, like sigs.k8s.io/structured-merge-diff.
 
-export { atomicPaths } from './atomics.js'
 export { type Comparison, compare } from './compare.js'
 export {
   difference,
@@ -15,6 +14,7 @@ export {
   union,
   withoutSubtrees
 } from './field-set.js'
+export { atomicPaths } from './find-values-replaced-whole.js'
 export { merge } from './merge.js'
 export { prune } from './prune.js'
 export { fieldsOf } from './to-field-set.js'

@@ -5,7 +5,7 @@
 // cases, whatever the configuration omits is kept. All other values are replaced. The inputs are not modified, and the
 // result shares values with them.
 
-import { isMap, setOwn, shallowCopy } from '../json-values-and-metadata.js'
+import { isMap, setOwn, shallowCopy } from '../compare-clone-and-validate-metadata.js'
 import type { Schema, Schemas } from '../schema.js'
 import { fieldSchema, isAssociative, type JsonObject, resolve, stepOf } from './schema-lookup.js'
 

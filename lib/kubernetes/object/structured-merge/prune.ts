@@ -5,7 +5,7 @@
 // different results for empty lists and nulls.
 
 import { getOwn } from '../../../runtime/std/index.js'
-import { isMap } from '../json-values-and-metadata.js'
+import { isMap } from '../compare-clone-and-validate-metadata.js'
 import type { Schema, Schemas } from '../schema.js'
 import { difference, type FieldSet, intersection, isEmptySet, isMember, memberNode, union } from './field-set.js'
 import { fieldSchema, isAssociative, isDeclared, type JsonObject, resolve, stepOf } from './schema-lookup.js'

@@ -3,8 +3,8 @@
 // A list is atomic unless its list type is map or set. Untyped values inside an atomic value are atomic too. Upstream
 // uses the same rules to derive its merge schema from the OpenAPI document (k8s.io/kube-openapi/pkg/schemaconv).
 
-import { writeJson } from '../exact-json.js'
-import { isMap } from '../json-values-and-metadata.js'
+import { isMap } from '../compare-clone-and-validate-metadata.js'
+import { writeJson } from '../json-with-big-integers.js'
 import type { Schema, Schemas } from '../schema.js'
 
 export type JsonObject = Record<string, unknown>

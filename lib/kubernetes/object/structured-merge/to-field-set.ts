@@ -4,7 +4,7 @@
 // The set contains leaves, items of associative lists and map keys. A field that holds a struct is in the set only if
 // the struct is empty or atomic, so applying `spec.replicas` does not take ownership of `spec`.
 
-import { isMap } from '../json-values-and-metadata.js'
+import { isMap } from '../compare-clone-and-validate-metadata.js'
 import type { Schema, Schemas } from '../schema.js'
 import { type FieldSet, isEmptySet, memberNode } from './field-set.js'
 import { fieldSchema, isAssociative, isDeclared, type JsonObject, resolve, stepOf } from './schema-lookup.js'

@@ -3,8 +3,8 @@
 // Unknown fields, duplicate keys in associative lists and values of the wrong type are reported with upstream's
 // messages (typed/validate.go of sigs.k8s.io/structured-merge-diff). Required fields and formats are not checked.
 
+import { isMap } from '../compare-clone-and-validate-metadata.js'
 import { goSyntax, goText, goType } from '../go-format.js'
-import { isMap } from '../json-values-and-metadata.js'
 import type { Schema, Schemas } from '../schema.js'
 import { stepText } from './field-set.js'
 import { fieldSchema, isAssociative, type JsonObject, mapKeysOf, resolve, stepOf, untyped } from './schema-lookup.js'

@@ -6,7 +6,7 @@
 
 import { defaultGates } from '../../feature-gates/index.js'
 import { ConfigReader } from '../../object/index.js'
-import type { UserPlugin } from '../extenders/user-plugin.js'
+import type { UserPlugin } from '../extenders/call-user-plugin.js'
 import type { Plugin } from '../framework/plugin.js'
 import { type BackOffLimits, queueLimits } from '../queue.js'
 import { type ExtenderSettings, extendersOf } from './parse-extenders.js'

@@ -5,9 +5,9 @@ import { type Context, machineOf, type Ref } from '../../../runtime/actor/index.
 import type { ApiClient } from '../../client/index.js'
 import type { SchedulerSettings } from '../config/configuration.js'
 import type { Scheduler } from '../scheduler.js'
+import { type PluginHostProtocol, type UserPlugin, UserPluginExtender } from './call-user-plugin.js'
 import type { Extender } from './extender.js'
 import { HttpExtender } from './http-extender.js'
-import { type PluginHostProtocol, type UserPlugin, UserPluginExtender } from './user-plugin.js'
 
 interface ExtenderDependencies {
   readonly ctx: Context<unknown>

@@ -5,7 +5,7 @@ import { runPreFilters, scoreBy } from '../filter-and-score.js'
 import { type Plugin, type Rejection, scoreMax } from '../framework/plugin.js'
 import { type PodInfo, podInfo } from '../framework/pod-info.js'
 import type { Scheduler } from '../scheduler.js'
-import type { PluginRequest } from './user-plugin.js'
+import type { PluginRequest } from './call-user-plugin.js'
 
 /** Returns the plugin's rejections by node name. Errors thrown by the plugin propagate to the caller. */
 export function runPluginFilter(plugin: Plugin, scheduler: Scheduler, request: PluginRequest, podOf: (key: string) => Pod | undefined) {

@@ -3,9 +3,9 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { ClientContext } from '../../client/index.js'
-import type { ExtenderNodesRequest, ExtenderVictimsRequest, SchedulingDecision } from '../decision.js'
 import { type Extender, filterPreemptionCandidates, runExtenders } from '../extenders/extender.js'
 import type { Scheduler } from '../scheduler.js'
+import type { ExtenderNodesRequest, ExtenderVictimsRequest, SchedulingDecision } from '../scheduling-attempt-result.js'
 
 const requestsMax = 1_000
 

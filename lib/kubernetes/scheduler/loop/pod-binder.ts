@@ -3,13 +3,13 @@
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { type ApiClient, type ClientContext, isNotFound, resources } from '../../client/index.js'
-import type { BindDecision } from '../decision.js'
 import type { Extender } from '../extenders/extender.js'
 import type { PodInfo } from '../framework/pod-info.js'
 import { preBind } from '../pre-bind.js'
 import type { Scheduler } from '../scheduler.js'
+import type { BindDecision } from '../scheduling-attempt-result.js'
 import type { InFlightWrites } from './in-flight-writes.js'
-import type { PodReporter } from './pod-reporter.js'
+import type { PodReporter } from './report-scheduling-results.js'
 
 interface PodBinderDependencies {
   readonly ctx: ClientContext

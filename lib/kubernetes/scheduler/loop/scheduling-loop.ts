@@ -3,14 +3,14 @@
 
 import type { Context } from '../../../runtime/actor/index.js'
 import type { ApiClient } from '../../client/index.js'
-import type { SchedulingDecision, UnschedulableDecision } from '../decision.js'
 import { deallocateClaim } from '../dra/device-binder.js'
 import type { Extender } from '../extenders/extender.js'
 import type { Scheduler } from '../scheduler.js'
+import type { SchedulingDecision, UnschedulableDecision } from '../scheduling-attempt-result.js'
 import { ExtenderQueue } from './extender-queue.js'
 import { InFlightWrites } from './in-flight-writes.js'
 import { PodBinder } from './pod-binder.js'
-import { PodReporter } from './pod-reporter.js'
+import { PodReporter } from './report-scheduling-results.js'
 import { VictimEvictor } from './victim-evictor.js'
 
 /** `again` resumes after a turn has used up its budget. `due` fires when a waiting pod may be retried. */

@@ -7,7 +7,7 @@ import { type Condition, setCondition } from '../../object/index.js'
 import { defaultSchedulerName } from '../config/profile.js'
 import type { PodInfo } from '../framework/pod-info.js'
 import type { Scheduler } from '../scheduler.js'
-import type { PodReporter } from './pod-reporter.js'
+import type { PodReporter } from './report-scheduling-results.js'
 
 export class VictimEvictor {
   readonly #ctx: ClientContext

@@ -17,7 +17,7 @@ import {
   type JournalSegment
 } from '../../actor/index.js'
 import { throwIfFailing, throwIfFull } from './disk-faults.js'
-import { JournalMarkFile, readMark } from './journal-sync-mark.js'
+import { JournalMarkFile, readMark } from './journal-synced-position-file.js'
 import { readLargeFile } from './read-large-file.js'
 
 const preallocateBytes = 1 << 20

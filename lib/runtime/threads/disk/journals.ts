@@ -3,7 +3,7 @@
 import * as path from 'node:path'
 import { diskConditionOf } from './disk-faults.js'
 import { corruptJournal, Journal, syncedBytes } from './journal.js'
-import { markFileOf } from './journal-sync-mark.js'
+import { markFileOf } from './journal-synced-position-file.js'
 
 export class Journals {
   readonly #root: string

@@ -5,7 +5,7 @@
 // Their peers then see the connections close, as they would after a reboot.
 
 import type { TraceArchive } from '../trace/archive.js'
-import type { FactsRegistry } from './published-facts-registry.js'
+import type { FactsRegistry } from './status-published-by-actors.js'
 import type { ThreadHandle } from './thread-handle.js'
 import type { ThreadRegistry } from './thread-registry.js'
 

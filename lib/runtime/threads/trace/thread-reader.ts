@@ -15,7 +15,7 @@ import {
   writeLimitWord
 } from './memory-layout.js'
 import { NameTableReader } from './name-table.js'
-import { type SkippedRange, SlotReader } from './slot-reader.js'
+import { type SkippedRange, SlotReader } from './read-new-trace-entries.js'
 import type { TextEntry, TextRingSnapshot } from './text-ring.js'
 import { noteKinds, type ThreadLoad } from './trace-writer.js'
 

@@ -8,7 +8,7 @@ import { type EnvelopeKind, ownerOf } from '../../actor/index.js'
 import { type MessageRecord, streamOf, type TraceRecord } from '../../trace/index.js'
 import type { TraceCursor, TraceUpdate } from './archive.js'
 import { slotsMax } from './memory-layout.js'
-import type { SkippedRange, SlotReader } from './slot-reader.js'
+import type { SkippedRange, SlotReader } from './read-new-trace-entries.js'
 import { ThreadTraceReader } from './thread-reader.js'
 import { envelopeKinds, epochUs, hasMessageName, TraceOp } from './trace-writer.js'
 

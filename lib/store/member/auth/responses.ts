@@ -4,7 +4,7 @@ import type { Rejection } from '../../../runtime/actor/index.js'
 import type { AuthFailureCode } from '../../auth/index.js'
 import { type CommandResult, failed, type Mvcc } from '../../mvcc/index.js'
 import type { StoreAuthResponse, StoreToken } from '../../storage/index.js'
-import { toRejection } from '../kv/conversions.js'
+import { toRejection } from '../kv/convert-requests-and-results.js'
 import type { StateMachineView } from '../state-machine.js'
 import { tokenOf } from './tokens.js'
 

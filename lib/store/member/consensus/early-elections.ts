@@ -9,7 +9,7 @@ import { ask, type DeferredReply, type Flow, failIndefinitely, machineOf, type R
 import type { Raft } from '../../raft/index.js'
 import type { MemberConfig } from '../config.js'
 import type { ContextFor, MemberContext, MemberRef, ReadonlyContext, ResultFor } from '../context.js'
-import type { RaftView } from './raft-view.js'
+import type { RaftView } from './read-only-raft-interface.js'
 import type { Ticker } from './ticker.js'
 
 /** The part of a supervisor's protocol that lists the actors that it has started. */

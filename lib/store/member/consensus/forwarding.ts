@@ -3,7 +3,7 @@
 import { type Flow, type Outcome, propagateFailure, type Rejection } from '../../../runtime/actor/index.js'
 import type { MemberRef } from '../context.js'
 import { noLeaderKnown } from '../rejections.js'
-import type { RaftView } from './raft-view.js'
+import type { RaftView } from './read-only-raft-interface.js'
 
 export function* forwardToLeader<V>({ leader }: RaftView, send: (leader: MemberRef) => Flow<Outcome<V>>): Flow<V | Rejection> {
   if (leader === null) return noLeaderKnown()

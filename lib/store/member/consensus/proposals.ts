@@ -12,7 +12,7 @@ import type { MemberContext } from '../context.js'
 import type { DiskReserve } from '../disk/disk-reserve.js'
 import { noSpaceLeft } from '../rejections.js'
 import type { CommitNotifications } from './commit-notifications.js'
-import type { RaftView } from './raft-view.js'
+import type { RaftView } from './read-only-raft-interface.js'
 
 /** Builds a client's response from the result of its command, and the store's revision right after the command. */
 export type ResponseBuilder<V> = (result: CommandResult, revision: number) => V | Rejection

@@ -4,7 +4,7 @@
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { Raft } from '../../raft/index.js'
 import type { RaftInbox } from '../consensus/raft-inbox.js'
-import type { RaftView } from '../consensus/raft-view.js'
+import type { RaftView } from '../consensus/read-only-raft-interface.js'
 import type { Ticker } from '../consensus/ticker.js'
 import type { MemberContext, MemberRef } from '../context.js'
 import { type DiskReserve, refillRetryMs } from './disk-reserve.js'

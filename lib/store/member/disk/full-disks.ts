@@ -6,7 +6,7 @@
 // a majority. Until their reports arrive, it accepts writes that cannot be committed.
 
 import { isMember, majority, membersOf } from '../../raft/index.js'
-import type { RaftView } from '../consensus/raft-view.js'
+import type { RaftView } from '../consensus/read-only-raft-interface.js'
 import type { ReadonlyContext } from '../context.js'
 import type { DiskReserve } from './disk-reserve.js'
 

@@ -2,7 +2,7 @@
 
 import { compactEveryMsDefault, type MemberConfig } from '../config.js'
 import type { Proposals } from '../consensus/proposals.js'
-import type { RaftView } from '../consensus/raft-view.js'
+import type { RaftView } from '../consensus/read-only-raft-interface.js'
 import type { StateMachineView } from '../state-machine.js'
 import type { Quota } from './quota.js'
 

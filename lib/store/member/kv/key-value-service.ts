@@ -7,11 +7,11 @@ import type { AccessControl } from '../auth/access-control.js'
 import type { MemberConfig } from '../config.js'
 import { forwardToLeader } from '../consensus/forwarding.js'
 import type { LinearizableReads } from '../consensus/linearizable-reads.js'
-import type { RaftView } from '../consensus/raft-view.js'
+import type { RaftView } from '../consensus/read-only-raft-interface.js'
 import type { BodyOf, ContextFor, ReadonlyContext, ResponseTo, ResultFor } from '../context.js'
 import type { DiskReserve } from '../disk/disk-reserve.js'
 import type { StateMachineView } from '../state-machine.js'
-import { readRange, toTxnCommand, validateTxn } from './conversions.js'
+import { readRange, toTxnCommand, validateTxn } from './convert-requests-and-results.js'
 import type { Writes } from './writes.js'
 
 interface Dependencies {

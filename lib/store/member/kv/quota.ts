@@ -14,11 +14,11 @@ import { unpackedLength } from '../../../runtime/std/index.js'
 import { type Command, liveBytesOf, type Mvcc, type Op, quotaCostOf } from '../../mvcc/index.js'
 import type { MemberConfig } from '../config.js'
 import type { Proposals } from '../consensus/proposals.js'
-import type { RaftView } from '../consensus/raft-view.js'
+import type { RaftView } from '../consensus/read-only-raft-interface.js'
 import type { Proposal } from '../protocol.js'
 import { noSpaceLeft } from '../rejections.js'
 import type { StateMachineView } from '../state-machine.js'
-import { toRejection } from './conversions.js'
+import { toRejection } from './convert-requests-and-results.js'
 
 interface Dependencies {
   readonly config: MemberConfig

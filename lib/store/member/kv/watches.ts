@@ -10,7 +10,7 @@ import type { StoreWatchBatch } from '../../storage/index.js'
 import type { AccessControl } from '../auth/access-control.js'
 import type { BodyOf, ContextFor, MemberContext, ResponseTo, ResultFor } from '../context.js'
 import type { StateMachineView } from '../state-machine.js'
-import { unpackValue } from './conversions.js'
+import { unpackValue } from './convert-requests-and-results.js'
 
 interface Watch {
   readonly id: string

@@ -10,7 +10,7 @@ import type { StoreCaller, StoreLease } from '../../storage/index.js'
 import type { AccessControl } from '../auth/access-control.js'
 import { forwardToLeader } from '../consensus/forwarding.js'
 import type { LinearizableReads } from '../consensus/linearizable-reads.js'
-import type { RaftView } from '../consensus/raft-view.js'
+import type { RaftView } from '../consensus/read-only-raft-interface.js'
 import type {
   BodyOf,
   ContextFor,

@@ -10,9 +10,9 @@ import { assert } from '../../../runtime/std/index.js'
 import { type CommandResult, LeaseClock } from '../../mvcc/index.js'
 import { electionTimeoutMsOf, type MemberConfig } from '../config.js'
 import type { Proposals, ResponseBuilder } from '../consensus/proposals.js'
-import type { RaftView } from '../consensus/raft-view.js'
+import type { RaftView } from '../consensus/read-only-raft-interface.js'
 import type { MemberContext, ReadonlyContext, ResponseTo } from '../context.js'
-import { toRejection } from '../kv/conversions.js'
+import { toRejection } from '../kv/convert-requests-and-results.js'
 import type { StateMachineView } from '../state-machine.js'
 
 type Renewal = ResponseTo<'renewLease'>

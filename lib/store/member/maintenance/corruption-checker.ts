@@ -9,7 +9,7 @@ import { ask, type Flow, reject, sleep } from '../../../runtime/actor/index.js'
 import { hashIncrementally, type Mvcc, type StoreHash } from '../../mvcc/index.js'
 import { membersOf } from '../../raft/index.js'
 import type { Proposals } from '../consensus/proposals.js'
-import type { RaftView } from '../consensus/raft-view.js'
+import type { RaftView } from '../consensus/read-only-raft-interface.js'
 import type { MemberContext, MemberRef, ResultFor } from '../context.js'
 import type { StateMachineView } from '../state-machine.js'
 

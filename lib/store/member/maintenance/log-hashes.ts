@@ -1,7 +1,7 @@
 // Hashes the entries of a member's log, so that a checker can compare logs without transferring them.
 
 import { crc32c } from '../../../runtime/std/index.js'
-import type { RaftView } from '../consensus/raft-view.js'
+import type { RaftView } from '../consensus/read-only-raft-interface.js'
 import type { ResponseTo } from '../context.js'
 
 const pageBytesMax = 1 << 20

@@ -3,7 +3,7 @@
 
 import { reject, type Sink } from '../../../runtime/actor/index.js'
 import type { Membership } from '../../raft/index.js'
-import type { RaftView } from '../consensus/raft-view.js'
+import type { RaftView } from '../consensus/read-only-raft-interface.js'
 import type { ContextFor, MemberContext, ReadonlyContext, ResultFor } from '../context.js'
 import type { LeadershipStatus, StoreStatus } from '../protocol.js'
 import type { StateMachineView } from '../state-machine.js'

@@ -3,9 +3,9 @@
 import { type DeferredReply, failIndefinitely, type Rejection } from '../../../runtime/actor/index.js'
 import type { AppliedChange, Entry, ProposedChange, Raft } from '../../raft/index.js'
 import type { PeerMonitor } from '../consensus/peer-monitor.js'
-import type { RaftView } from '../consensus/raft-view.js'
+import type { RaftView } from '../consensus/read-only-raft-interface.js'
 import type { MemberContext, RequestContext } from '../context.js'
-import { isInSync, leaderViewOf } from './leader-view.js'
+import { isInSync, leaderViewOf } from './member-health-seen-by-leader.js'
 import { toChangeRejection } from './safety-checks.js'
 
 interface PendingChange {

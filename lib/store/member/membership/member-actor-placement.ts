@@ -6,7 +6,7 @@
 import { machineOf, type Ref } from '../../../runtime/actor/index.js'
 import { type Membership, membersOf } from '../../raft/index.js'
 import type { MemberConfig } from '../config.js'
-import type { RaftView } from '../consensus/raft-view.js'
+import type { RaftView } from '../consensus/read-only-raft-interface.js'
 import type { MemberContext } from '../context.js'
 
 /** The part of the supervisor's protocol that starts and stops actors. */

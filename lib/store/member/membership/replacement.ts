@@ -18,7 +18,7 @@ import {
   majority,
   type ProposedChange
 } from '../../raft/index.js'
-import { isInSync, type LeaderView } from './leader-view.js'
+import { isInSync, type LeaderView } from './member-health-seen-by-leader.js'
 import { validateAddress } from './safety-checks.js'
 
 export interface Replacement {

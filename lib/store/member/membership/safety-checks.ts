@@ -3,8 +3,8 @@
 
 import { type Rejection, reject } from '../../../runtime/actor/index.js'
 import { isMember, majority, type ProposalResult } from '../../raft/index.js'
-import type { RaftView } from '../consensus/raft-view.js'
-import { hasStarted, isInSync, leaderViewOf } from './leader-view.js'
+import type { RaftView } from '../consensus/read-only-raft-interface.js'
+import { hasStarted, isInSync, leaderViewOf } from './member-health-seen-by-leader.js'
 
 /** This is etcd's default. A learner costs the leader as much as a follower, but does not count toward a majority. */
 const learnersMax = 1

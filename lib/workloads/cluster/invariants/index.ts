@@ -2,7 +2,7 @@
 
 import { firstViolations } from '../../../checkers/index.js'
 import type { RunViolation } from '../../run-options-and-result.js'
-import { checkQuotas } from '../policy-objects.js'
+import { checkQuotas } from '../crds-quotas-and-roles.js'
 import { checkDisruptionBudgets } from './disruption-budgets.js'
 import { checkGarbageCollection } from './garbage-collection.js'
 import type { ControllerFacts, InvariantCheck, ObjectHistory } from './invariant-check.js'

@@ -4,7 +4,7 @@ import t from 'tap'
 import type { FetchRequest } from '../../../../lib/io/sockets/index.js'
 import type { AnyActor } from '../../../../lib/runtime/actor/index.js'
 import { noKubectl, TestCluster, type TestResponse } from '../fixture-cluster.js'
-import { configMap, configMaps, deployment, deployments, pod, pods, service, services } from '../samples.js'
+import { configMap, configMaps, deployment, deployments, pod, pods, service, services } from '../sample-objects-and-paths.js'
 
 let reviews: any[] = []
 /** The JSON Patch that the mutating webhook returns. */

@@ -5,7 +5,7 @@ import type { FetchRequest } from '../../../../lib/io/sockets/index.js'
 import { resolveUrl, type Url } from '../../../../lib/kubernetes/apiserver/remote/url.js'
 import type { AnyActor } from '../../../../lib/runtime/actor/index.js'
 import { TestCluster } from '../fixture-cluster.js'
-import { configMap, configMaps, service, services } from '../samples.js'
+import { configMap, configMaps, service, services } from '../sample-objects-and-paths.js'
 
 type ScriptedResponse = readonly [status: number, headers: Readonly<Record<string, string>>]
 

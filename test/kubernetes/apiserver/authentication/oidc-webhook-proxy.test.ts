@@ -2,12 +2,12 @@
 
 import { createPublicKey, generateKeyPairSync, type KeyObject, sign } from 'node:crypto'
 import t from 'tap'
-import { makeAuthority, makeLeaf } from '../../../../lib/io/crypto/node/x509/certificates.js'
+import { makeAuthority, makeLeaf } from '../../../../lib/io/crypto/node/x509/generate-keys-and-certificates.js'
 import { userOfClaims } from '../../../../lib/kubernetes/apiserver/authentication/oidc/claims.js'
 import { type IssuerSettings, parseAuthenticationConfig } from '../../../../lib/kubernetes/apiserver/index.js'
 import type { AnyActor } from '../../../../lib/runtime/actor/index.js'
 import { TestCluster } from '../fixture-cluster.js'
-import { requestOverHttps } from '../fixture-https.js'
+import { requestOverHttps } from '../fixture-send-https-request.js'
 
 const issuer = { url: 'https://login.example', audiences: ['kabuki'] }
 const usernameMapping = { claim: 'sub', prefix: '' }

@@ -4,7 +4,7 @@ import t from 'tap'
 import { parseAuthorizationConfig } from '../../../../lib/kubernetes/apiserver/index.js'
 import type { AnyActor } from '../../../../lib/runtime/actor/index.js'
 import { TestCluster } from '../fixture-cluster.js'
-import { requestOverHttps } from '../fixture-https.js'
+import { requestOverHttps } from '../fixture-send-https-request.js'
 
 const webhook = {
   authorizedTTL: '5m',

@@ -14,7 +14,7 @@ import { formatYaml, readYaml } from '../../../../lib/kubernetes/yaml/index.js'
 import { integerBelow, type Random, seededRandom } from '../../../../lib/runtime/std/index.js'
 import { isLong } from '../../../long.js'
 import { TestCluster, type TestResponse } from '../fixture-cluster.js'
-import { configMap, configMaps, deployment, deployments, pods } from '../samples.js'
+import { configMap, configMaps, deployment, deployments, pods } from '../sample-objects-and-paths.js'
 
 const cluster = await TestCluster.start()
 t.teardown(() => cluster.close())

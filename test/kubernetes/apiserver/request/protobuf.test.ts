@@ -8,7 +8,7 @@ import { ProtobufCodec } from '../../../../lib/kubernetes/apiserver/request/prot
 import { names } from '../../../../lib/kubernetes/names/index.js'
 import { type Schema, StatusError } from '../../../../lib/kubernetes/object/index.js'
 import { integerBelow, seededRandom } from '../../../../lib/runtime/std/index.js'
-import { ExampleGenerator } from '../fixture-examples.js'
+import { ExampleGenerator } from '../fixture-generate-objects-from-schemas.js'
 
 const firstSeed = Number(process.env.KABUKI_PROTOBUF_SEED ?? 1)
 const seedCount = 5

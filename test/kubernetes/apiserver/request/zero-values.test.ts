@@ -4,7 +4,7 @@
 import t from 'tap'
 import { decodeInformerEvents } from '../../../../lib/kubernetes/client/watch-decoder.js'
 import { TestCluster } from '../fixture-cluster.js'
-import { pod, pods } from '../samples.js'
+import { pod, pods } from '../sample-objects-and-paths.js'
 
 const cluster = await TestCluster.start()
 t.teardown(() => cluster.close())

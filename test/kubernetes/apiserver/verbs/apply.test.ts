@@ -3,7 +3,7 @@
 
 import t from 'tap'
 import { TestCluster, type TestResponse } from '../fixture-cluster.js'
-import { deployment } from '../samples.js'
+import { deployment } from '../sample-objects-and-paths.js'
 
 const cluster = await TestCluster.start()
 t.teardown(() => cluster.close())

@@ -3,7 +3,7 @@
 
 import t from 'tap'
 import { TestCluster } from '../fixture-cluster.js'
-import { configMap, configMaps, deployment, deployments, pod, pods, service, services } from '../samples.js'
+import { configMap, configMaps, deployment, deployments, pod, pods, service, services } from '../sample-objects-and-paths.js'
 
 const cluster = await TestCluster.start()
 t.teardown(() => cluster.close())

@@ -3,7 +3,7 @@
 
 import t from 'tap'
 import { noKubectl, TestCluster } from '../fixture-cluster.js'
-import { deployment } from '../samples.js'
+import { deployment } from '../sample-objects-and-paths.js'
 
 const cluster = await TestCluster.start({ listen: true, gates: { kubernetesVersion: '1.37' } })
 t.teardown(() => cluster.close())

@@ -3,7 +3,7 @@
 import t from 'tap'
 import { bases } from '../../kinds/random-objects.js'
 import { TestCluster } from '../fixture-cluster.js'
-import { pod, pods, service, services } from '../samples.js'
+import { pod, pods, service, services } from '../sample-objects-and-paths.js'
 
 const cluster = await TestCluster.start()
 t.teardown(() => cluster.close())

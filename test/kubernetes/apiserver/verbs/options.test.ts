@@ -8,7 +8,7 @@ import { decideDeletion } from '../../../../lib/kubernetes/apiserver/resources/d
 import { resolveContainerName } from '../../../../lib/kubernetes/apiserver/subresources/log-options.js'
 import { parseListOptions } from '../../../../lib/kubernetes/apiserver/verbs/list-options.js'
 import { configMapKind, deploymentKind, namespaceKind, type Pod, podKind } from '../../../../lib/kubernetes/kinds/index.js'
-import { type ContainerRun, type ContainerView, newContainerView } from '../../../../lib/kubernetes/kubelet/container-view.js'
+import { type ContainerRun, type ContainerView, newContainerView } from '../../../../lib/kubernetes/kubelet/container-state-snapshot.js'
 import { findLogSource } from '../../../../lib/kubernetes/kubelet/index.js'
 import { type ApiObject, type DeleteOptions, StatusError } from '../../../../lib/kubernetes/object/index.js'
 

@@ -3,7 +3,7 @@
 
 import { valueAt } from '../../../compare/fields/schema-fields.js'
 import { collectionOf, kindByPlural } from '../../../compare/scenario-context.js'
-import { configMap, deployment, pod, service } from '../samples.js'
+import { configMap, deployment, pod, service } from '../sample-objects-and-paths.js'
 
 /** An HTTP method or a patch type, a body, and an optional suffix for the object's path. */
 type Write = readonly [how: string, body: unknown, suffix?: string]

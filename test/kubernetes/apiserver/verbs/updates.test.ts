@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { TestCluster } from '../fixture-cluster.js'
-import { configMap, configMaps, deployment, deployments, pod, pods } from '../samples.js'
+import { configMap, configMaps, deployment, deployments, pod, pods } from '../sample-objects-and-paths.js'
 import { runUpdateCase, updateCases } from './update-cases.js'
 
 const gatedCluster = await TestCluster.start({

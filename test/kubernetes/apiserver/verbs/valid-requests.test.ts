@@ -7,7 +7,7 @@ import { kinds } from '../../../../lib/kubernetes/kinds/index.js'
 import { type ApiObject, errors } from '../../../../lib/kubernetes/object/index.js'
 import { type Actor, reject } from '../../../../lib/runtime/actor/index.js'
 import { TestCluster, type TestResponse, type TestWatch } from '../fixture-cluster.js'
-import { configMap, configMaps, deployment, deployments, pod, pods, service, services } from '../samples.js'
+import { configMap, configMaps, deployment, deployments, pod, pods, service, services } from '../sample-objects-and-paths.js'
 
 const cluster = await TestCluster.start()
 t.teardown(() => cluster.close())

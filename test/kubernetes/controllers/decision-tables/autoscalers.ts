@@ -3,8 +3,11 @@
 import t from 'tap'
 import type { ApiClient } from '../../../../lib/kubernetes/client/index.js'
 import { type ApiResult, failed, ok, statusError } from '../../../../lib/kubernetes/client/result.js'
-import { formatMetricFailure } from '../../../../lib/kubernetes/controllers/autoscaler/metric-messages.js'
-import { computeReplicasForMetric, type MetricProposal } from '../../../../lib/kubernetes/controllers/autoscaler/metrics.js'
+import { formatMetricFailure } from '../../../../lib/kubernetes/controllers/autoscaler/format-metric-names-and-errors.js'
+import {
+  computeReplicasForMetric,
+  type MetricProposal
+} from '../../../../lib/kubernetes/controllers/autoscaler/propose-replicas-from-metrics.js'
 import {
   calculatePodRequests,
   MetricError,

@@ -1,6 +1,7 @@
 // Tests when a Job finishes, which pods it needs, and how its finished pods are counted.
 
 import t from 'tap'
+import { buildJobSnapshot, trackingFinalizer } from '../../../../lib/kubernetes/controllers/job/classify-and-count-pods.js'
 import { countReleasedPods, finishJob, recordFinishedPods } from '../../../../lib/kubernetes/controllers/job/finished-pod-accounting.js'
 import {
   formatIndexSet,
@@ -16,7 +17,6 @@ import { podFinishTimeMs, remainingBackoffMs, updateBackoffRecord } from '../../
 import { evaluateFinishedCondition, isComplete, jobCondition, planPods } from '../../../../lib/kubernetes/controllers/job/job-plan.js'
 import { buildJobPod } from '../../../../lib/kubernetes/controllers/job/job-pod.js'
 import { matchPodFailurePolicy, matchSuccessPolicy } from '../../../../lib/kubernetes/controllers/job/job-policies.js'
-import { buildJobSnapshot, trackingFinalizer } from '../../../../lib/kubernetes/controllers/job/job-snapshot.js'
 import { jobExpiresAtMs } from '../../../../lib/kubernetes/controllers/job/ttl-after-finished.js'
 import { validateJobStatus } from '../../../../lib/kubernetes/kinds/batch/job-status-validation.js'
 import type { Job, JobSpec, JobStatus, Pod } from '../../../../lib/kubernetes/kinds/index.js'

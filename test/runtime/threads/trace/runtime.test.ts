@@ -5,7 +5,7 @@ import type { ActorRecord, MessageRecord, TraceRecord } from '../../../../lib/ru
 import { play } from '../../actor/harness.js'
 import type { TraceReaderProtocol } from '../actor-catalog.js'
 import { bundle } from '../bundle.js'
-import { HostHarness } from '../host-harness.js'
+import { HostHarness } from '../harness-for-actor-semantics.js'
 
 const a = 'm1/a'
 const b = 'm2/b'

@@ -22,7 +22,7 @@ function isIntact(record: TraceRecord): boolean {
 
 t.test('trace records are never torn while a thread is writing them, or after it is killed', async t => {
   const fixture = new TraceFixture(performance)
-  const worker = new Worker(new URL('./writer.js', import.meta.url), {
+  const worker = new Worker(new URL('./write-records-until-killed.js', import.meta.url), {
     workerData: { memory: fixture.memory('m1/a'), beganMs: machineMs() }
   })
   const merger = new TraceMerger()

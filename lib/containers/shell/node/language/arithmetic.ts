@@ -1,6 +1,6 @@
 // Evaluates `$(( ))` expressions, which apply C's operators to signed 64-bit integers.
 
-import { ScriptError } from './control-flow.js'
+import { ScriptError } from './control-flow-exceptions.js'
 
 export interface ArithmeticVariables {
   get(name: string, index: string | undefined): string

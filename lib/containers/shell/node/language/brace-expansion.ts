@@ -1,6 +1,6 @@
 // Implements bash's brace expansion, such as `a{b,c}` and `{1..3}`. It turns one word into several, before any other expansion.
 
-import { ScriptError } from './control-flow.js'
+import { ScriptError } from './control-flow-exceptions.js'
 import type { Word, WordPart } from './syntax-tree.js'
 
 const wordsMax = 100_000

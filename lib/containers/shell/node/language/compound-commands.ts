@@ -2,7 +2,7 @@
 
 import { stringOverheadBytes } from '../system/process.js'
 import { evaluateCondition } from './conditional-expressions.js'
-import { LoopJump, ScriptError } from './control-flow.js'
+import { LoopJump, ScriptError } from './control-flow-exceptions.js'
 import { expandNumber, expandText, expandToPattern, expandWords } from './expansion.js'
 import type { Interpreter } from './interpreter.js'
 import type { CompoundCommand, FunctionDefinition, StatementList } from './syntax-tree.js'

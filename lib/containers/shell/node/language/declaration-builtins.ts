@@ -5,7 +5,7 @@ import { ProgramError, unsupported } from '../system/errors.js'
 import { parseOptions } from '../system/getopt-parser.js'
 import { parseVariableRef } from './arithmetic.js'
 import { assign, type DeclarationArg, type ExpandedAssignment } from './assignments.js'
-import { ScriptError } from './control-flow.js'
+import { ScriptError } from './control-flow-exceptions.js'
 import type { Interpreter } from './interpreter.js'
 import { isIdentifier } from './syntax-tree.js'
 

@@ -4,7 +4,7 @@
 import { escapePattern, GlobPattern, hasWildcards, unescapePattern } from '../system/glob-patterns.js'
 import { type Process, stringOverheadBytes } from '../system/process.js'
 import { expandBraces } from './brace-expansion.js'
-import { ScriptError } from './control-flow.js'
+import { ScriptError } from './control-flow-exceptions.js'
 import type { Interpreter } from './interpreter.js'
 import { expandParameter } from './parameter-expansion.js'
 import { substituteCommand, substituteProcess } from './substitutions.js'

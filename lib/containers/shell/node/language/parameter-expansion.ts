@@ -3,7 +3,7 @@
 import { expandEscapes, lowerCase, shellQuote, upperCase } from '../system/byte-strings.js'
 import type { GlobPattern } from '../system/glob-patterns.js'
 import { parseVariableRef } from './arithmetic.js'
-import { ScriptError } from './control-flow.js'
+import { ScriptError } from './control-flow-exceptions.js'
 import { expandNumber, expandText, expandToFragments, expandToPattern, type WordFragment } from './expansion.js'
 import type { Interpreter } from './interpreter.js'
 import { isIdentifier, literalOf, type Parameter } from './syntax-tree.js'

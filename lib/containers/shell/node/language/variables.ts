@@ -2,7 +2,7 @@
 
 import { copyString, lowerCase, upperCase } from '../system/byte-strings.js'
 import { type Process, stringOverheadBytes } from '../system/process.js'
-import { ScriptError } from './control-flow.js'
+import { ScriptError } from './control-flow-exceptions.js'
 
 export interface Variable {
   /** As in bash, a scalar value is stored under the key `0`. */

@@ -2,7 +2,7 @@
 // count as installed. For any other package, the error explains how to give an image its own program.
 
 import type { Program } from '../system/process.js'
-import { bufferedProgram, type ProgramOutput } from './buffered-programs.js'
+import { bufferedProgram, type ProgramOutput } from './wrap-output-only-programs.js'
 
 /** The distribution packages that count as already installed. This shell provides the commands of most of them. */
 const availablePackages: ReadonlySet<string> = new Set(

@@ -5,7 +5,7 @@
 
 import type { Network } from '../../../../io/network/index.js'
 import type { ProgramInvocation, ShellRun } from '../../index.js'
-import type { OwnerClient } from '../owning-actor-requests.js'
+import type { OwnerClient } from '../dns-and-process-requests.js'
 import { ProgramError } from './errors.js'
 import type { Process, Program } from './process.js'
 import type { Stream } from './streams.js'

@@ -9,5 +9,5 @@ export {
   makeLeaf,
   selfSigned,
   signCsr
-} from './certificates.js'
+} from './generate-keys-and-certificates.js'
 export { examineCertificate, issueCertificate, withKey } from './issuing.js'

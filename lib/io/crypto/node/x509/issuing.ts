@@ -13,6 +13,7 @@ import type {
   SubjectAltName,
   SubjectAttribute
 } from '../../index.js'
+import { contextSpecific, der, derTrue, octetString, oid, sequence, set, tags } from './der.js'
 import {
   addressBytes,
   extension,
@@ -25,8 +26,7 @@ import {
   signCertificate,
   usageExtensions,
   validityPeriodOf
-} from './certificates.js'
-import { contextSpecific, der, derTrue, octetString, oid, sequence, set, tags } from './der.js'
+} from './generate-keys-and-certificates.js'
 
 /** The attributes are listed in the order in which Go encodes them (crypto/x509/pkix ToRDNSequence). */
 const attributeOids: Readonly<Record<SubjectAttribute, string>> = {

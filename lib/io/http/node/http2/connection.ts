@@ -7,8 +7,8 @@
 
 import type { Socket } from 'node:net'
 import type { OutgoingHeaders } from '../../../sockets/index.js'
-import type { BodyBytes } from '../chunked-bytes.js'
 import { type BodyBudget, type ExchangeEvents, largeBodyBytes } from '../exchange.js'
+import type { BodyBytes } from '../multi-buffer-byte-sequence.js'
 import { Http2Exchange, type StreamTransport } from './exchange.js'
 import { WorkBudget } from './frame-rate-limit.js'
 import { FrameReader } from './frame-reader.js'

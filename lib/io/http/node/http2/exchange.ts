@@ -1,8 +1,8 @@
 // Represents one HTTP/2 stream, which carries a request and its response. It buffers response data that the client cannot accept yet.
 
 import type { OutgoingHeaders as Head } from '../../../sockets/index.js'
-import type { BodyBytes } from '../chunked-bytes.js'
 import { type BodyBudget, Exchange, type ExchangeEvents, type RequestMetadata } from '../exchange.js'
+import type { BodyBytes } from '../multi-buffer-byte-sequence.js'
 import { errorCodes } from './frames.js'
 
 /** The operations that a stream needs from its connection. */

@@ -3,7 +3,7 @@
 // The socket receives one batch at a time. If it received more, it would concatenate all the pending data.
 
 import type { Socket } from 'node:net'
-import { type BodyBytes, socketWriteBytesMax } from '../chunked-bytes.js'
+import { type BodyBytes, socketWriteBytesMax } from '../multi-buffer-byte-sequence.js'
 
 /** Larger batches are left to the socket to concatenate, because copies of that size would burden the garbage collector. */
 const joinedBytesMax = 1 << 16

@@ -7,7 +7,7 @@ import { type CertificateSigningRequest, type Node, parseCertificateRequest } fr
 import { isKabukiNodeName, standInLabel } from '../../../names/index.js'
 import { nodeOfUser } from '../../authorization/node/node-authorizer.js'
 import { recordCsrSourceAddress } from '../../real-nodes/serving-csr-approval.js'
-import { isStandInTaintEnabled, needsStandInTaint, withStandInTaint } from '../../real-nodes/stand-in-taint.js'
+import { isStandInTaintEnabled, needsStandInTaint, withStandInTaint } from '../../real-nodes/taint-simulated-nodes.js'
 import { checkKubeletVersionSkew } from '../../real-nodes/version-skew.js'
 import { admissionForbidden } from '../forbidden-errors.js'
 import type { Admission, AdmissionPlugin } from '../plugin.js'

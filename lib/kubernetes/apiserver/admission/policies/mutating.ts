@@ -17,9 +17,9 @@ import { admissionForbidden } from '../forbidden-errors.js'
 import type { Admission, AdmissionPlugin, PluginContext } from '../plugin.js'
 import { convertObjects } from '../webhooks/invocation.js'
 import { replaceObject } from '../webhooks/mutating.js'
+import { applyMutation, type CompiledMutatingPolicy, compileMutatingPolicy } from './compile-and-apply-mutations.js'
 import { boundPolicies } from './compiled-policy.js'
 import { findNamespaceObject, matchResources } from './match-resources.js'
-import { applyMutation, type CompiledMutatingPolicy, compileMutatingPolicy } from './mutation.js'
 import { checkParamKind, collectParams } from './parameters.js'
 
 type Binding = MutatingAdmissionPolicyBinding

@@ -4,16 +4,16 @@
 import type { Flow } from '../../../../runtime/actor/index.js'
 import type { ValidatingAdmissionPolicyBinding } from '../../../kinds/index.js'
 import type { StatusError } from '../../../object/index.js'
-import { addWarnings } from '../../request/resource-call.js'
+import { addWarnings } from '../../request/resource-request-and-response.js'
 import { type AdmissionAttributes, attributesOf, isExempt, type ResourceIdentity } from '../attributes.js'
 import { evaluateWithAuthorizer, subjectOf } from '../cel-match-conditions.js'
 import { admissionForbidden } from '../forbidden-errors.js'
 import type { Admission, AdmissionPlugin, PluginContext } from '../plugin.js'
 import { convertObjects } from '../webhooks/invocation.js'
 import { type BoundPolicy, type CompiledValidatingPolicy, policiesOf } from './compiled-policy.js'
+import { evaluatePolicy, type PolicyViolation } from './evaluate-validating-policy.js'
 import { findNamespaceObject, matchResources } from './match-resources.js'
 import { checkParamKind, collectParams } from './parameters.js'
-import { evaluatePolicy, type PolicyViolation } from './validator.js'
 
 type Binding = ValidatingAdmissionPolicyBinding
 

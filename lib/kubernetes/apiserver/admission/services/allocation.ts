@@ -13,8 +13,8 @@ import { initIpFamilies, type Service } from '../../../kinds/index.js'
 import { type ApiObject, cloneJson, errors, type FieldError, field } from '../../../object/index.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/reflector.js'
 import type { Admission, AdmissionPlugin, PluginContext, TxnPart } from '../plugin.js'
-import { addressPrefix, encodeIpAddress, familiesOf, isAddressTaken, readyRanges } from './addresses.js'
 import { addressAt, type Cidr } from './cidr.js'
+import { addressPrefix, encodeIpAddress, familiesOf, isAddressTaken, readyRanges } from './look-up-ranges-and-ips.js'
 import { portsOf, portsTxnPart, takenPorts } from './node-ports.js'
 
 export const serviceAllocation: AdmissionPlugin = {

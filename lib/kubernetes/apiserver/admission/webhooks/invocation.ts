@@ -10,7 +10,7 @@ import { errors, parseJson, StatusError, writeJson } from '../../../object/index
 import { callWebhook } from '../../remote/https-client.js'
 import { responseErrorMessage } from '../../remote/redirects-and-retries.js'
 import { convertObject } from '../../request/conversion.js'
-import { addWarnings } from '../../request/resource-call.js'
+import { addWarnings } from '../../request/resource-request-and-response.js'
 import { makeUid } from '../../resources/uid.js'
 import { entriesOf, memoizePerEntry } from '../../storage/cache-lookup.js'
 import { type AdmissionAttributes, isExempt, type ResourceIdentity } from '../attributes.js'

@@ -20,7 +20,7 @@ import {
 import { apiVersionOf, type Kind, selectableFields } from '../../../kinds/index.js'
 import type { ApiObject, MapIndex, Schemas } from '../../../object/index.js'
 import { JsonMembers, readJson, withoutNulls, writeJson } from '../../../object/index.js'
-import { encodeForStorage, mapsOfKind } from './encoding.js'
+import { encodeForStorage, mapsOfKind } from './encode-object-for-storage.js'
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()

@@ -21,13 +21,13 @@ import type { User } from '../../authentication/user.js'
 import { requireAllowed } from '../../authorization/authorizer.js'
 import { bodyType, jsonType, negotiate, yamlType } from '../../request/content-negotiation.js'
 import { decodeObject, fieldValidationOf, isDryRun, parseBody } from '../../request/decoding.js'
-import type { HttpReply } from '../../request/resource-call.js'
+import type { HttpReply } from '../../request/resource-request-and-response.js'
 import { formatReply, statusReply, toAcceptedShape } from '../../request/serializer.js'
 import { parseDeleteOptions, validateDeleteOptions } from '../../verbs/delete-options.js'
 import { patchTypes } from '../../verbs/patch.js'
 import { tableOf } from './columns.js'
+import { apiVersion, askMainThread, type KabukiApiCall, selectorOf, withTypeMeta } from './forward-request-to-main-thread.js'
 import type { KabukiObject } from './protocol.js'
-import { apiVersion, askMainThread, type KabukiApiCall, selectorOf, withTypeMeta } from './request.js'
 
 /** The size of a fault is limited because the main thread keeps all faults in memory. */
 const faultBytesMax = 32 << 10

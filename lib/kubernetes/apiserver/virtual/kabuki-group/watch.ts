@@ -7,12 +7,12 @@ import { errors, partialMetadata, StatusError, writeJson } from '../../../object
 import { checkWatchFormat, negotiate } from '../../request/content-negotiation.js'
 import { toAcceptedShape } from '../../request/serializer.js'
 import { encodeEventLine, type WatchEventType } from '../../request/watch-event-json.js'
-import { parseRevision } from '../../verbs/resource-version.js'
+import type { WatchChannel } from '../../verbs/end-or-divert-watch.js'
+import { parseRevision } from '../../verbs/wait-for-resource-version.js'
 import { watchOptionsOf } from '../../verbs/watch.js'
-import type { WatchChannel } from '../../verbs/watch-handle.js'
 import { tableOf } from './columns.js'
+import { askMainThread, type KabukiApiCall, selectorOf, withTypeMeta } from './forward-request-to-main-thread.js'
 import type { KabukiObject, KabukiObjectChange } from './protocol.js'
-import { askMainThread, type KabukiApiCall, selectorOf, withTypeMeta } from './request.js'
 
 const pollIntervalMs = 250
 /** The limit on open watches per API server. Each watch costs the main thread four requests per second. */

@@ -20,9 +20,9 @@ import { defineKind, keepStatus, scaleSubresource, specAndMetadataFields, status
 import type { ConversionWebhook, Kind } from '../../kind.js'
 import { type CrdColumn, type CrdVersion, type CustomResourceDefinition, servedVersions } from '../crd-model.js'
 import type { JsonSchema } from '../json-schema.js'
+import type { ObjectSchema } from './compile-crd-schema.js'
 import { applyDefaults, applyDefaultsWithLimit, convertToVersion, decodeCustomObject } from './decoding.js'
 import { finalizerWarnings } from './finalizer-warnings.js'
-import type { ObjectSchema } from './object-schema.js'
 import { createScaleMapping } from './scale-subresource.js'
 import { CustomResourceValidator } from './validator.js'
 

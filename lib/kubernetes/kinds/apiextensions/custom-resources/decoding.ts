@@ -15,7 +15,7 @@ import {
   setOwn,
   writeJson
 } from '../../../object/index.js'
-import type { ObjectSchema } from './object-schema.js'
+import type { ObjectSchema } from './compile-crd-schema.js'
 
 type Fields = Record<string, unknown>
 

@@ -12,7 +12,7 @@ import {
   validateMetadata,
   writeJson
 } from '../../../object/index.js'
-import type { ObjectSchema } from './object-schema.js'
+import type { ObjectSchema } from './compile-crd-schema.js'
 
 type Visitor = (value: unknown, schema: ObjectSchema, path: string) => void
 type SubtreeFlag = 'hasIdentities' | 'hasEmbedded'

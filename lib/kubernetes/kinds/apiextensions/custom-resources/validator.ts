@@ -4,8 +4,8 @@ import { type ObjectRules as Expressions, objectCostMax, rulesOf } from '../../.
 import type { Gates } from '../../../feature-gates/index.js'
 import { type ApiObject, type FieldError, field } from '../../../object/index.js'
 import { type JsonSchema, subschemasOf } from '../json-schema.js'
+import { compileRootSchema, type ObjectSchema } from './compile-crd-schema.js'
 import { validateEmbeddedObjects, validateListUniqueness } from './list-and-embedded-validation.js'
-import { compileRootSchema, type ObjectSchema } from './object-schema.js'
 import type { CustomScale } from './scale-subresource.js'
 import { uncorrelated, validateValue } from './value-validation.js'
 

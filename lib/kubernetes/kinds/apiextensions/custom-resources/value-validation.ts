@@ -6,7 +6,7 @@
 import { getOwn } from '../../../../runtime/std/index.js'
 import type { Gates } from '../../../feature-gates/index.js'
 import { deepEqual, type FieldError, field, isMap, writeJson } from '../../../object/index.js'
-import type { ObjectSchema, ValueConstraints } from './object-schema.js'
+import type { ObjectSchema, ValueConstraints } from './compile-crd-schema.js'
 import { matchesPattern } from './regex-patterns.js'
 import { isInRange, isKnownFormat, matchesFormat } from './string-formats.js'
 

@@ -4,7 +4,7 @@ import { getOwn } from '../../../../runtime/std/index.js'
 import type { ObjectMeta } from '../../../object/index.js'
 import type { FieldValidator } from '../../field-validator.js'
 import { int32Max } from '../../validation.js'
-import type { Container, PodSpec, SecurityProfile } from '../pod-spec.js'
+import type { Container, PodSpec, SecurityProfile } from '../pod-spec-interfaces.js'
 import { checkDescendingPath } from './volume-paths.js'
 
 type Annotations = NonNullable<ObjectMeta['annotations']>

@@ -9,7 +9,7 @@ import {
   validateBundleName
 } from '../../certificates/signer-validation.js'
 import { type FieldValidator, sortedByKey } from '../../field-validator.js'
-import type { ProjectedSource } from '../pod-spec.js'
+import type { ProjectedSource } from '../pod-spec-interfaces.js'
 import { checkLocalFile } from './volume-paths.js'
 
 type Sources = Required<ProjectedSource>

@@ -3,7 +3,7 @@
 import { dns1123LabelErrors, portNameErrors } from '../../../object/index.js'
 import type { FieldValidator } from '../../field-validator.js'
 import { checkPort, protocols } from '../../validation.js'
-import type { Container, ContainerPort, EphemeralContainer, PodSpec } from '../pod-spec.js'
+import type { Container, ContainerPort, EphemeralContainer, PodSpec } from '../pod-spec-interfaces.js'
 import { checkEnvironment } from './environment.js'
 import { checkMounts, type ValidVolumes } from './mounts.js'
 import { checkHandlers } from './probes-and-hooks.js'

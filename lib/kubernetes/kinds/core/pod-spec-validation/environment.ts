@@ -2,7 +2,7 @@
 
 import { dns1123LabelErrors, dns1123SubdomainErrors, envNameErrors, subdomainName } from '../../../object/index.js'
 import type { FieldValidator } from '../../field-validator.js'
-import type { Container, EnvFromSource, EnvVar, PodSpec } from '../pod-spec.js'
+import type { Container, EnvFromSource, EnvVar, PodSpec } from '../pod-spec-interfaces.js'
 import { checkFieldReference, checkKeyReference, checkResourceReference, environmentFields } from './value-from-references.js'
 import { checkNoBacksteps } from './volume-paths.js'
 

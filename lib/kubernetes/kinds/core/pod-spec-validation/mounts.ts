@@ -1,7 +1,7 @@
 // Validates the volume mounts and volume devices of a container.
 
 import type { FieldValidator } from '../../field-validator.js'
-import type { Container, Volume, VolumeMount } from '../pod-spec.js'
+import type { Container, Volume, VolumeMount } from '../pod-spec-interfaces.js'
 import { checkDescendingPath, checkNoBacksteps } from './volume-paths.js'
 
 /** The pod's volumes that passed validation, by name. */

@@ -2,7 +2,7 @@
 
 import { field } from '../../../object/index.js'
 import type { WarningCollector } from '../../warnings.js'
-import type { Container, ContainerPort, PodSpec } from '../pod-spec.js'
+import type { Container, ContainerPort, PodSpec } from '../pod-spec-interfaces.js'
 
 const { quote } = field
 /**

@@ -3,7 +3,7 @@
 import { httpHeaderErrors } from '../../../object/index.js'
 import type { FieldValidator } from '../../field-validator.js'
 import { checkPort, checkPortOrName } from '../../validation.js'
-import type { Container, Lifecycle, LifecycleHandler, PodSpec, Probe } from '../pod-spec.js'
+import type { Container, Lifecycle, LifecycleHandler, PodSpec, Probe } from '../pod-spec-interfaces.js'
 
 /** `spec` is needed because a sleep hook must not be longer than the pod's termination grace period. */
 export function checkHandlers(validator: FieldValidator, container: Container, spec: PodSpec): void {

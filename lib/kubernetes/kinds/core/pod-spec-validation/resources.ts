@@ -10,7 +10,7 @@ import {
 } from '../../../object/index.js'
 import { podLimits, podRequests } from '../../../usage/index.js'
 import { type FieldValidator, nonNegativeMessage } from '../../field-validator.js'
-import type { PodSpec, ResourceList, ResourceRequirements } from '../pod-spec.js'
+import type { PodSpec, ResourceList, ResourceRequirements } from '../pod-spec-interfaces.js'
 
 const containerResources = ['cpu', 'memory', 'ephemeral-storage']
 // Standard resource names that containers cannot request (upstream's `IsStandardResourceName`).

@@ -10,7 +10,7 @@ import type {
   PodAffinityTerm,
   Toleration,
   TopologySpreadConstraint
-} from '../pod-spec.js'
+} from '../pod-spec-interfaces.js'
 
 const notPositive = 'must be greater than zero'
 export const taintEffects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute']

@@ -3,7 +3,7 @@
 import { rangeMessage } from '../../../object/index.js'
 import type { FieldValidator } from '../../field-validator.js'
 import { int32Max } from '../../validation.js'
-import type { PodSecurityContext, PodSpec, SecurityContext, SecurityProfile } from '../pod-spec.js'
+import type { PodSecurityContext, PodSpec, SecurityContext, SecurityProfile } from '../pod-spec-interfaces.js'
 import { checkDescendingPath } from './volume-paths.js'
 import { checkWindowsOptions } from './windows.js'
 

@@ -4,14 +4,14 @@
 import { dns1123LabelErrors, dns1123SubdomainErrors, type Json, type ObjectMeta, parseQuantity } from '../../../object/index.js'
 import type { FieldValidator } from '../../field-validator.js'
 import { checkTemplateMetadata } from '../../validation.js'
-import type { DownwardFile, KeyToPath, ProjectedSource, Volume } from '../pod-spec.js'
+import type { DownwardFile, KeyToPath, ProjectedSource, Volume } from '../pod-spec-interfaces.js'
 import { certificatePaths, checkPodCertificate, checkTrustBundle } from './certificate-sources.js'
-import { checkClaimSpec } from './claims.js'
 import { checkPullPolicy } from './containers.js'
 import type { ValidVolumes } from './mounts.js'
+import { stringField, type VolumeSourceCheck, type VolumeSourceFields, volumePluginChecks } from './rare-volume-sources.js'
 import { checkFieldReference, checkResourceReference, volumeFields } from './value-from-references.js'
+import { checkClaimSpec } from './volume-and-resource-claims.js'
 import { checkLocalFile, checkNoBacksteps } from './volume-paths.js'
-import { stringField, type VolumeSourceCheck, type VolumeSourceFields, volumePluginChecks } from './volume-sources.js'
 
 const noVolumes: ValidVolumes = new Map()
 

@@ -3,7 +3,7 @@
 
 import { dns1123SubdomainErrors } from '../../../object/index.js'
 import type { FieldValidator } from '../../field-validator.js'
-import type { Container, PodSpec, SecurityContext, WindowsOptions } from '../pod-spec.js'
+import type { Container, PodSpec, SecurityContext, WindowsOptions } from '../pod-spec-interfaces.js'
 
 const credentialBytesMax = 64 * 1024
 const domainLengthMax = 256

@@ -13,7 +13,7 @@ import { type ApiClient, type ClientContext, isNotFound, resources } from '../..
 import type { Gates } from '../../../feature-gates/index.js'
 import type { CSIDriver, SecretReference } from '../../../kinds/index.js'
 import { attachmentName, hexHash, requiresAttach, uniqueVolumeName } from '../../../volumes/index.js'
-import { requestToken } from '../../inputs/pod-inputs.js'
+import { requestToken } from '../../inputs/fetch-volume-and-env-sources.js'
 import { PluginClient, type PluginMethod } from '../plugin-client.js'
 import type { KubeletPlugin, PluginHandler } from '../registry.js'
 import { CsiNodeInfoWriter } from './csi-node.js'

@@ -13,7 +13,7 @@ import type { ClientContext } from '../../../client/index.js'
 import { isProvidedByClaim } from '../../../devices/index.js'
 import type { Container, Pod } from '../../../kinds/index.js'
 import { parseManifests } from '../../static-pods/manifests.js'
-import { cdiEnvironment } from '../cdi.js'
+import { cdiEnvironment } from '../env-variables-from-cdi-specs.js'
 import { PluginClient } from '../plugin-client.js'
 import type { KubeletPlugin, PluginHandler } from '../registry.js'
 import {

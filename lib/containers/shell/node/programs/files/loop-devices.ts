@@ -3,8 +3,8 @@
 import { type FileNode, type FileTree, type FileView, makeFilesystem, rootOwner } from '../../../../filesystem/index.js'
 import type { ParsedOptions } from '../../system/getopt-parser.js'
 import type { Process, Program } from '../../system/process.js'
-import { absolutePathOf, bufferedProgram, errorResult, type ProgramOutput, stdoutResult } from '../buffered-programs.js'
 import { canMount } from '../command-wrappers.js'
+import { absolutePathOf, bufferedProgram, errorResult, type ProgramOutput, stdoutResult } from '../wrap-output-only-programs.js'
 
 const loopsMax = 64
 const filesystemTypes = ['ext4', 'ext3', 'ext2', 'xfs', 'vfat', 'btrfs']

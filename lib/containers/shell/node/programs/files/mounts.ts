@@ -8,8 +8,8 @@ import { FileError, FileTree, filesystemOnDevice, Mount, type MountLocation, vol
 import { unsupported } from '../../system/errors.js'
 import type { ParsedOptions } from '../../system/getopt-parser.js'
 import type { Process, Program } from '../../system/process.js'
-import { absolutePathOf, bufferedProgram, errorResult, type ProgramOutput, stdoutResult } from '../buffered-programs.js'
 import { canMount } from '../command-wrappers.js'
+import { absolutePathOf, bufferedProgram, errorResult, type ProgramOutput, stdoutResult } from '../wrap-output-only-programs.js'
 
 export const mountPrograms: Readonly<Record<string, Program>> = {
   mount: bufferedProgram('t|types= o|options= r|read-only B|bind rbind', mount),

@@ -7,7 +7,7 @@ import { resolve, searchDns } from '../../system/connections.js'
 import { unsupported } from '../../system/errors.js'
 import type { ParsedOptions } from '../../system/getopt-parser.js'
 import type { Process, Program } from '../../system/process.js'
-import { bufferedProgram, errorResult, type ProgramOutput, stdoutResult } from '../buffered-programs.js'
+import { bufferedProgram, errorResult, type ProgramOutput, stdoutResult } from '../wrap-output-only-programs.js'
 
 type Lookup = (process: Process, options: ParsedOptions) => Promise<ProgramOutput>
 

@@ -6,8 +6,8 @@
 import { nodeAddressOf } from '../../../../../kubernetes/network/index.js'
 import type { ParsedOptions } from '../../system/getopt-parser.js'
 import type { Process, Program } from '../../system/process.js'
-import { bufferedProgram, errorResult as failedWith, type ProgramOutput, stdoutResult } from '../buffered-programs.js'
 import { hasCapability } from '../command-wrappers.js'
+import { bufferedProgram, errorResult as failedWith, type ProgramOutput, stdoutResult } from '../wrap-output-only-programs.js'
 
 const failed = (message: string, exitCode = 2): ProgramOutput => failedWith(message, exitCode)
 

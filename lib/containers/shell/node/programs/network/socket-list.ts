@@ -2,7 +2,7 @@
 
 import type { ParsedOptions } from '../../system/getopt-parser.js'
 import type { Process, Program } from '../../system/process.js'
-import { bufferedProgram, type ProgramOutput, stdoutResult } from '../buffered-programs.js'
+import { bufferedProgram, type ProgramOutput, stdoutResult } from '../wrap-output-only-programs.js'
 
 const optionSpec = 't|tcp u|udp l|listening a|all n|numeric p|processes|programs 4 6'
 

@@ -1,0 +1,223 @@
+// Learns the reference, which is the operator's behaviour without faults, by running the steps until enough runs agree.
+// Problems with the operator or the steps show up here and are reported at once.
+
+import { formatDuration } from '../../runtime/std/index.js'
+import {
+  cannotSeeSteps,
+  findDivergingStep,
+  isBackgroundRequest,
+  learnReference,
+  qualifiedResourceOf,
+  type RecordedRun,
+  type Reference,
+  stepsUser
+} from '../analysis/index.js'
+import type { ClusterPool } from './cluster-pool.js'
+import { ExploreError } from './explore-error.js'
+import { detectOverload } from './machine-overload-detection.js'
+import type { RunResult } from './operator-test-cluster.js'
+import type { SearchOptions } from './options-progress-and-result.js'
+import { hasActed, type RunSpec } from './run-recorder.js'
+import { lateWritesMax } from './step-wait-durations.js'
+
+export interface LearnedReference {
+  readonly reference: Reference
+  /** All runs, including outliers. */
+  readonly runs: readonly RecordedRun[]
+  /** How long a step had to be idle to count as over. */
+  readonly quietMs: number
+}
+
+/** A write that the operator made in `step` after being idle for `silenceMs`. */
+export interface LateWrite {
+  readonly step: string
+  readonly silenceMs: number
+}
+
+const firstRuns = 4
+const runsMax = 9
+/** How long each step is watched for late writes when the runs disagree. */
+const lateWriteWindowMs = 16_000
+const probeIdleMs = 500
+const firstWriteMsMin = 1_000
+/** The longest wait for the first write. An operator that polls, or batches events, takes a while to act. */
+const firstWriteMsMax = 11_000
+
+/**
+ * Does a quick run until the operator acts on a step, and repeats it if the operator does not connect or act. Resolves
+ * to the fixed TCP ports that prevent parallel runs, and to how long the operator was idle before it acted.
+ */
+export async function probeOperator(
+  pool: ClusterPool,
+  options: SearchOptions,
+  patienceMs: number,
+  signal: AbortSignal
+): Promise<{ readonly fixedPorts: readonly number[]; readonly silenceMs: number }> {
+  const runFirst = (spec: RunSpec): Promise<RunResult> => pool.run(() => spec, 'first', signal)
+  const isIdle = (result: RunResult): boolean => failureOf(result) === undefined && !result.run.steps.some(hasActed)
+  const lastStep = options.steps.at(-1)?.name ?? 'start'
+  const quickSpec = { patienceMs: probeIdleMs, firstWriteMs: Math.min(firstWriteMsMin, patienceMs), lastStep }
+  let result = await runFirst(quickSpec)
+  if (result.operatorRequests.length === 0 && options.program?.inCluster === undefined)
+    result = await retryInCluster(pool, () => runFirst(quickSpec), result)
+  const written = result.run.history.filter(({ user }) => user === stepsUser)
+  if (isIdle(result) && !cannotSeeSteps(result.operatorRequests, written)) {
+    const firstWriteMs = Math.min(firstWriteMsMax, patienceMs)
+    const text = `The operator has changed nothing so far. Waiting ${formatDuration(firstWriteMs)} in case it polls.`
+    options.onProgress?.({ type: 'notice', text })
+    result = await runFirst({ patienceMs: probeIdleMs / 2, firstWriteMs })
+  }
+  const { steps } = result.run
+  const error = isIdle(result) ? neverWritesError(result) : failureOf(result)
+  // Two errors may not recur. An exit during a step may be a race, and an operator that writes at startup may be about
+  // to install the kind that a step needs.
+  const mayBeTransient =
+    error?.reason === 'exited' || (error?.reason === 'unknown-kind' && steps[0]?.requests.some(({ changed }) => changed))
+  if (error !== undefined && !mayBeTransient) throw error
+  return { fixedPorts: result.fixedPorts, silenceMs: steps.at(-1)?.silenceMs ?? 0 }
+}
+
+/**
+ * Repeats the run with in-cluster login, and uses that result if the operator then connects. In-cluster login is not
+ * the default, because some clients prefer it to their kubeconfig and then call `kubernetes.default.svc`, and some
+ * operators behave differently in a pod.
+ */
+async function retryInCluster(pool: ClusterPool, run: () => Promise<RunResult>, originalResult: RunResult): Promise<RunResult> {
+  await pool.setInClusterLogin(true)
+  const result = await run().catch(error => (/in-cluster login requires/.test(error.message) ? originalResult : Promise.reject(error)))
+  if (result.operatorRequests.length === 0) return originalResult
+  pool.notice('The operator does not use $KUBECONFIG, so it logs in as it does in a pod. --in-cluster skips the first attempt.')
+  return result
+}
+
+/**
+ * Resolves to the reference, or to a late write if one explains why the runs disagree. Such a write comes from a timer,
+ * which fires in one step or the next at random.
+ */
+export async function learnFromRuns(
+  pool: ClusterPool,
+  options: SearchOptions,
+  quietMs: number,
+  signal: AbortSignal
+): Promise<LearnedReference | LateWrite> {
+  const results: RunResult[] = []
+  const runOne = async (): Promise<void> => {
+    results.push(await pool.run(() => ({ patienceMs: quietMs }), 'first', signal))
+    options.onProgress?.({ type: 'learning', runs: results.length })
+  }
+  const runMore = (count: number): Promise<unknown> => Promise.all(Array.from({ length: count }, runOne))
+  await runMore(firstRuns)
+  for (;;) {
+    const failures = results.flatMap(result => failureOf(result) ?? [])
+    if (2 * failures.length > results.length) throw failures[0]
+    const runs = results.map(({ run }) => run)
+    const learned = learnReference(runs, options)
+    if (learned.reference !== undefined) return { reference: learned.reference, runs, quietMs }
+    const split = findDivergingStep(runs, options)
+    const isFirstDisagreement = runs.length === firstRuns
+    if (isFirstDisagreement) options.onProgress?.({ type: 'notice', text: disagreementMessage(learned.differences) })
+    const suspects = isFirstDisagreement && quietMs < lateWriteWindowMs ? stepsUpTo(options, split) : []
+    const remainingRuns = split === undefined ? runsMax - runs.length : 0
+    // Runs mostly wait, so if the pool has the capacity, starting them all at once takes half as long as two rounds.
+    const count = suspects.length + remainingRuns <= pool.size ? remainingRuns : Math.min(remainingRuns, runs.length >> 1)
+    const [late] = await Promise.all([findLateWrite(pool, options, suspects, quietMs, signal), runMore(count)])
+    if (late !== undefined) return late
+    if (count > 0) continue
+    throw new ExploreError(
+      'disagree',
+      `${runs.length} runs without faults ended in different states:\n${learned.differences.join('\n')}`,
+      'If these differences are expected, pass them to --ignore. Otherwise the operator has a race even without faults.',
+      runs.at(-1)?.log
+    )
+  }
+}
+
+const disagreementMessage = ([first]: readonly string[]): string =>
+  `Runs without faults differ${first === undefined ? '' : ` ${first}`}. Looking for the reason.`
+
+/** Returns the names of the user's steps up to `last`, where the runs first differ. Later steps cannot explain that difference. */
+function stepsUpTo({ steps }: SearchOptions, last: string | undefined): string[] {
+  const names = steps.map(({ name }) => name)
+  return names.slice(0, names.indexOf(last ?? '') + 1 || names.length)
+}
+
+async function findLateWrite(
+  pool: ClusterPool,
+  { patienceMs = lateWriteWindowMs }: SearchOptions,
+  steps: readonly string[],
+  quietMs: number,
+  signal: AbortSignal
+): Promise<LateWrite | undefined> {
+  const lateWaitMs = Math.min(lateWriteWindowMs, patienceMs) - quietMs
+  const results = await Promise.all(steps.map(lastStep => pool.run(() => ({ patienceMs: quietMs, lastStep, lateWaitMs }), 'first', signal)))
+  const last = results.find(({ lateWrites }) => lateWrites > 0 && lateWrites < lateWritesMax)?.run.steps.at(-1)
+  return last && { step: last.name, silenceMs: quietMs + last.silenceMs }
+}
+
+/** Returns the reason why a run without faults cannot serve as a reference. */
+function failureOf({ run, operatorRequests }: RunResult): ExploreError | undefined {
+  const { log, steps, exits } = run
+  const [exit] = exits
+  const last = steps.at(-1)
+  if (exit !== undefined) {
+    const cause = exit.signal === null ? `with code ${exit.code}` : `on ${exit.signal}`
+    const [reason, when] = exit.step === 'start' ? (['not-started', 'at startup'] as const) : (['exited', `in step ${exit.step}`] as const)
+    const lostLease = /leader ?election lost/i.test(log) ? detectOverload() : undefined
+    return new ExploreError(
+      reason,
+      `the operator exited ${cause} ${when}, with no fault injected`,
+      lostLease ?? exitAdvice(run, operatorRequests),
+      log
+    )
+  }
+  if (operatorRequests.length === 0)
+    return new ExploreError('not-started', 'the operator is running but sends no API requests', connectAdvice, log)
+  if (last?.refusal !== undefined) {
+    const message = `step ${last.name} failed with no fault injected: ${last.refusal}`
+    if (/has no kind|could not find the requested resource|404 page not found/.test(last.refusal))
+      return new ExploreError('unknown-kind', message, crdAdvice, log)
+    return new ExploreError('step-refused', message, 'Fix the step so that it succeeds on a cluster that runs this operator.', log)
+  }
+  if (last?.isAtRest === false)
+    return new ExploreError(
+      'restless',
+      `the operator never settles in step ${last.name}, with no fault injected`,
+      neverSettlesAdvice(run),
+      log
+    )
+  return undefined
+}
+
+function neverWritesError({ run, operatorRequests }: RunResult): ExploreError {
+  const open = operatorRequests.filter(entry => entry.verb === 'watch' && entry.code === 200 && !isBackgroundRequest(entry))
+  const watched = new Set(open.map(entry => `${qualifiedResourceOf(entry)}${entry.namespace && ` in ${entry.namespace}`}`))
+  const watches = watched.size === 0 ? 'It watches nothing.' : `It watches ${[...watched].join(', ')}.`
+  const requests = run.steps.flatMap(step => step.requests)
+  const advice = deniedAdvice(requests) ?? `${watches} Make sure that a step creates an object of a kind and namespace that it watches.`
+  return new ExploreError('never-writes', 'the operator changes nothing in any step', advice, run.log)
+}
+
+const connectAdvice =
+  'The operator must use $KUBECONFIG, or log in as in a pod, which needs a mount namespace. If it takes a flag, pass {kubeconfig}. Set other environment variables with --env.'
+const crdAdvice = 'Pass the CustomResourceDefinitions with --crds, and make sure that they serve that version.'
+
+function exitAdvice({ log }: RecordedRun, operatorRequests: RunResult['operatorRequests']): string {
+  if (/address already in use|EADDRINUSE/i.test(log)) return 'Use {port} for each port that it listens on, or pass --jobs 1.'
+  if (/no matches for kind|could not find the requested resource|failed to get restmapping|404/i.test(log)) return crdAdvice
+  if (/leader election namespace|in-cluster/i.test(log)) return `${connectAdvice} If it uses leader election, set the namespace for it.`
+  return (
+    deniedAdvice(operatorRequests) ??
+    (operatorRequests.length === 0 ? connectAdvice : 'Check its output. If it needs environment variables, set them with --env.')
+  )
+}
+
+function deniedAdvice(operatorRequests: RunResult['operatorRequests']): string | undefined {
+  const denied = operatorRequests.find(entry => entry.denied !== undefined)?.denied
+  return denied && `The operator is not allowed to ${denied.verb} ${denied.resource}. Grant that in the --rbac files, or omit --rbac.`
+}
+
+function neverSettlesAdvice({ steps }: RecordedRun): string {
+  const write = steps.at(-1)?.requests.findLast(({ changed }) => changed)
+  if (write === undefined) return detectOverload() ?? 'The operator writes nothing, but it keeps a CPU busy.'
+  return `It keeps changing ${write.resource} ${write.name}. Fix the loop, or pass the field to --ignore if this is intended.`
+}

@@ -1,0 +1,134 @@
+// Runs an exploration. It learns what the operator does without faults, plans faults from that, runs the plans, and
+// confirms any anomalies.
+//
+// It never leaves a cluster or an operator process behind. On a timeout or a signal, it returns the results so far.
+
+import { setMaxListeners } from 'node:events'
+import { availableParallelism, freemem } from 'node:os'
+import { canIsolate } from '../../testing/index.js'
+import { cacheReference, searchWithCachedReference } from './cached-reference-search.js'
+import { ClusterPool } from './cluster-pool.js'
+import { type LateWrite, type LearnedReference, learnFromRuns, probeOperator } from './learn-from-fault-free-runs.js'
+import { detectOverload } from './machine-overload-detection.js'
+import type { Exploration, SearchOptions } from './options-progress-and-result.js'
+import { selectPlans } from './plan-selection.js'
+import { Search, type SearchContext, timerMarginMs } from './run-all-plans.js'
+import { buildFieldPlans, type FieldPlans } from './updates/field-plans.js'
+
+/** The default is just over a minute because kopf, the Python operator framework, retries a failed handler after 60 s. */
+const recoveryTimeoutDefaultMs = 65_000
+/** The initial value for how long the operator must be idle before a step counts as finished. */
+const firstQuietMs = 3_000
+const learningRoundsMax = 3
+/** A run spends most of its time waiting, so several runs can share a core. */
+const jobsPerCore = 4
+const jobsDefaultMax = 24
+const bytesPerJob = 500 << 20
+
+export async function runExploration(input: SearchOptions): Promise<Exploration> {
+  const startedMs = performance.now()
+  const options = { ...input, program: { ...input.program, isolate: input.program?.isolate ?? (await canIsolate()) } }
+  const abortController = new AbortController()
+  const signal = AbortSignal.any([abortController.signal, ...(options.signal ? [options.signal] : [])])
+  setMaxListeners(0, signal)
+  const { forMs = Number.POSITIVE_INFINITY, patienceMs = recoveryTimeoutDefaultMs } = options
+  const timer = forMs < 2 ** 31 ? setTimeout(() => abortController.abort(), forMs) : undefined
+  const jobs = options.jobs ?? defaultJobs()
+  const pool = new ClusterPool(options, jobs, options.jobs === undefined ? jobs >> 1 : 0)
+  const notices: string[] = []
+  const notice = (text: string): void => {
+    notices.push(text)
+    options.onProgress?.({ type: 'notice', text })
+  }
+  pool.notice = notice
+  const overload = detectOverload()
+  if (overload !== undefined) notice(`${overload} This run will be slow.`)
+  const explorer = new Explorer({ pool, options, signal, patienceMs, notice, deadlineMs: startedMs + forMs })
+  let ended: Exploration['ended'] = 'done'
+  try {
+    await explorer.explore().catch(error => (signal.aborted ? undefined : Promise.reject(error)))
+    if (signal.aborted) ended = options.signal?.aborted ? 'interrupted' : 'time'
+  } finally {
+    clearTimeout(timer)
+    abortController.abort()
+    await pool.stop()
+  }
+  const { search } = explorer
+  const findings = search?.findings ?? []
+  const { rights } = pool
+  const plans = search?.planResults(findings) ?? []
+  return {
+    ended,
+    reference: search?.trials.reference,
+    plans,
+    findings,
+    notices,
+    ...(rights && { rights }),
+    ...(explorer.fields && { rejectedFields: explorer.fields.rejected }),
+    ms: performance.now() - startedMs
+  }
+}
+
+const defaultJobs = (): number =>
+  Math.max(
+    1,
+    Math.min(jobsDefaultMax, jobsPerCore * availableParallelism(), Math.floor((process.availableMemory?.() ?? freemem()) / bytesPerJob))
+  )
+
+class Explorer {
+  /** The latest search. Earlier ones are discarded. */
+  search: Search | undefined
+  fields: FieldPlans | undefined
+  readonly #context: SearchContext
+
+  constructor(context: SearchContext) {
+    this.#context = context
+  }
+
+  async explore(): Promise<void> {
+    const { pool, options, signal, patienceMs } = this.#context
+    if (await searchWithCachedReference(this.#context, (learned, isSerial, context) => this.#search(learned, isSerial, true, context)))
+      return
+    this.search = undefined
+    options.onProgress?.({ type: 'learning', runs: 0 })
+    const { fixedPorts, silenceMs } = await probeOperator(pool, options, patienceMs, signal)
+    if (fixedPorts.length > 0) {
+      pool.size = 1
+      pool.spare = 0
+      this.#context.notice(
+        `The operator listens on port ${fixedPorts.join(' and ')}, so runs cannot overlap. Use {port} in its command to go faster.`
+      )
+    }
+    let quietMs = Math.max(Math.min(firstQuietMs, patienceMs), silenceMs > timerMarginMs ? silenceMs + timerMarginMs : 0)
+    for (let count = 1; ; count++) {
+      const [learned] = await Promise.all([learnFromRuns(pool, options, quietMs, signal), this.#planFields()])
+      if ('reference' in learned) cacheReference(this.#context, learned, fixedPorts)
+      const lateWrite = 'reference' in learned ? await this.#search(learned, fixedPorts.length > 0, count < learningRoundsMax) : learned
+      if (lateWrite === undefined) return
+      this.search = undefined
+      quietMs = Math.max(quietMs, lateWrite.silenceMs) + timerMarginMs
+      const why = `the operator wrote ${Math.round(lateWrite.silenceMs / 1_000)} s after step ${lateWrite.step} seemed to be over`
+      options.onProgress?.({ type: 'learning', runs: 0, why })
+    }
+  }
+
+  async #planFields(): Promise<void> {
+    const { pool, options, signal } = this.#context
+    if (options.fields === true) this.fields ??= await buildFieldPlans(pool, options, signal)
+  }
+
+  async #search(
+    learned: LearnedReference,
+    isSerial: boolean,
+    checksLateWrites: boolean,
+    context = this.#context
+  ): Promise<LateWrite | undefined> {
+    const { options } = this.#context
+    await this.#planFields()
+    const { updates, faults } = selectPlans(learned.reference, options, this.fields?.plans)
+    const plans = { updates, faults: faults.filter(({ kind }) => kind !== 'leader' || !isSerial) }
+    options.onProgress?.({ type: 'planned', plans: updates.length + plans.faults.length, reference: learned.reference })
+    this.search = new Search(context, learned, plans)
+    return options.isListOnly ? undefined : this.search.runAll(checksLateWrites)
+  }
+}

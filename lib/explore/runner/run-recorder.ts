@@ -1,0 +1,156 @@
+// Records one run while it is in progress, and compares it with the reference. The result is the plain `RecordedRun` value that the oracles check.
+
+import { checkInvariants } from '../../checkers/index.js'
+import type { Violation } from '../../testing/index.js'
+import {
+  lastStepMatchesReference,
+  type Plan,
+  type RecordedRun,
+  type RecordedStep,
+  type Reference,
+  type RunPhase,
+  type TimelineMark
+} from '../analysis/index.js'
+import type { ClusterRecorder, RecorderPosition } from './cluster-recorder.js'
+import type { SearchOptions, WorkloadStep } from './options-progress-and-result.js'
+
+export interface RunSpec {
+  readonly plan?: Plan
+  readonly omitted?: string
+  readonly route?: CustomSteps
+  /** Unset while the reference is being learned. Each step then ends when the operator has been idle for `patienceMs`. */
+  readonly reference?: Reference
+  readonly patienceMs: number
+  readonly isPatient?: true
+  readonly lastStep?: string
+  /**
+   * If set, the run ends at the first step that the operator acts on. After the user's last step, the run waits this
+   * long for the operator to act.
+   */
+  readonly firstWriteMs?: number
+  /** How long to wait for late writes after the last step seems to be over. */
+  readonly lateWaitMs?: number
+}
+
+/** Steps that replace the user's steps. The runner does not append its usual steps that delete and recreate the objects. */
+export interface CustomSteps {
+  readonly steps: readonly WorkloadStep[]
+  /**
+   * The names of the steps that are not compared with the reference. Each ends when `isDone` returns true, or after
+   * `patienceMs` of idle time.
+   */
+  readonly own?: readonly string[]
+  isDone?(run: RecordedRun, quietMs: number): boolean
+}
+
+export const hasActed = ({ role, requests, commands }: RecordedStep): boolean =>
+  role !== 'start' && (commands.length > 0 || requests.some(({ changed }) => changed))
+
+export class RunRecord {
+  /** The steps that have ended. */
+  readonly steps: RecordedStep[] = []
+  step: Pick<RecordedStep, 'name' | 'role'> = { name: 'start', role: 'start' }
+  /** The current step is still being applied: it is waiting for the operator, or the API keeps failing it. */
+  isApplying = false
+  rejection: string | undefined
+  fired: RecordedRun['fired']
+  deposed: RecordedRun['deposed']
+  openPhase: { readonly from: RecorderPosition; readonly startedMs: number; isAtRest: boolean; silenceMs: number }
+  readonly #spec: RunSpec
+  readonly #options: SearchOptions
+  readonly #recorder: ClusterRecorder
+  readonly #exits: RecordedRun['exits']
+  readonly #marks: TimelineMark[] = []
+  readonly #violations = new Map<string, RecordedRun['broken'][number]>()
+  readonly #startedMs = performance.now()
+
+  constructor(spec: RunSpec, options: SearchOptions, recorder: ClusterRecorder, exits: RecordedRun['exits']) {
+    this.#spec = spec
+    this.#options = options
+    this.#recorder = recorder
+    this.#exits = exits
+    this.openPhase = this.#newPhase()
+  }
+
+  get watched(): string[] {
+    return this.#recorder.resources(({ verb }) => verb === 'watch')
+  }
+
+  /** The current step as the reference recorded it. */
+  get referenceStep(): RecordedStep | undefined {
+    return this.#spec.reference?.runs[0]?.steps.find(({ name }) => name === this.step.name)
+  }
+
+  get phase(): RunPhase {
+    const { from, startedMs, isAtRest, silenceMs } = this.openPhase
+    return { ...this.#recorder.since(from), isAtRest, silenceMs, ms: this.#recorder.nowMs - startedMs }
+  }
+
+  /** The steps that have ended, followed by the current one. */
+  get stepsSoFar(): RecordedStep[] {
+    const rejection = this.rejection ?? (this.isApplying && !this.openPhase.isAtRest ? 'the step did not end' : undefined)
+    const listedAtAnyVersion = this.#recorder.resources(({ verb, resourceVersion }) => verb === 'list' && resourceVersion === '0')
+    const { name, role } = this.step
+    const step = { ...this.phase, name, role, isUnseen: false, watched: this.watched, listedAtAnyVersion }
+    return [...this.steps, rejection === undefined ? step : { ...step, refusal: rejection }]
+  }
+
+  mark(what: TimelineMark['what'], text: string, atMs = Date.now()): void {
+    this.#marks.push({ atMs, what, text })
+  }
+
+  matchesReference(steps: readonly RecordedStep[]): boolean {
+    return lastStepMatchesReference(this.#spec.reference as Reference, this.toRun(steps)) && this.unmet().length === 0
+  }
+
+  /** An `eventually` invariant must hold after the user's last step, and after any other step after which it holds in the reference. */
+  unmet(): readonly Violation[] {
+    const { eventually = {}, steps } = this.#options
+    const unmet = checkInvariants(eventually, this.#recorder.checker.snapshot)
+    if (this.step.name === steps.at(-1)?.name) return unmet
+    const heldIn = ({ steps }: RecordedRun, guarantee: string): boolean => steps[this.steps.length]?.kept?.includes(guarantee) === true
+    return unmet.filter(({ guarantee }) => this.#spec.reference?.runs.every(run => heldIn(run, guarantee)))
+  }
+
+  recordViolations(unmet: readonly Violation[], step = this.step.name): void {
+    for (const violation of [...this.#recorder.checker.violations, ...unmet])
+      if (!this.#violations.has(violation.guarantee)) this.#violations.set(violation.guarantee, { ...violation, step })
+  }
+
+  endStep(isUnseen: boolean, unwatched: readonly string[] = []): void {
+    const invariants = Object.entries(this.#options.eventually ?? {})
+    const kept = invariants.filter(([, invariant]) => !invariant(this.#recorder.checker.snapshot)).map(([guarantee]) => guarantee)
+    const reads = this.#spec.plan === undefined ? this.#recorder.readsSince(this.openPhase.from) : []
+    this.push({ ...(this.stepsSoFar.at(-1) as RecordedStep), isUnseen, kept, unwatched, reads })
+  }
+
+  push(step: RecordedStep): void {
+    this.steps.push(step)
+    this.openPhase = this.#newPhase()
+  }
+
+  toRun(steps: readonly RecordedStep[] = this.steps): RecordedRun {
+    const { plan, omitted, patienceMs, isPatient } = this.#spec
+    const { fired, deposed } = this
+    return {
+      ...(plan && { plan }),
+      ...(omitted !== undefined && { omitted }),
+      ...(isPatient && { isPatient }),
+      ...(fired && { fired }),
+      ...(deposed && { deposed }),
+      steps,
+      exits: this.#exits,
+      broken: [...this.#violations.values()],
+      patienceMs,
+      log: '',
+      secrets: this.#recorder.secrets,
+      history: this.#recorder.history,
+      marks: this.#marks.toSorted((a, b) => a.atMs - b.atMs),
+      ms: performance.now() - this.#startedMs
+    }
+  }
+
+  #newPhase(): RunRecord['openPhase'] {
+    return { from: this.#recorder.position, startedMs: this.#recorder.nowMs, isAtRest: true, silenceMs: 0 }
+  }
+}

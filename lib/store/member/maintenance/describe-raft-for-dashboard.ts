@@ -1,0 +1,33 @@
+// Describes a member's Raft state for the dashboard. The simulator records it after each turn, and
+// lib/dashboard/views/raft/raft-members.ts reads it.
+
+import type { ActorDetails } from '../../../runtime/actor/index.js'
+import type { RaftView } from '../consensus/read-only-raft-interface.js'
+import type { Ticker } from '../consensus/ticker.js'
+
+const entriesMax = 12
+
+/**
+ * `earlyCampaignMs` is the time at which the member campaigns to replace a dead leader, unless it has a new one by
+ * then.
+ */
+export function describeRaft(raft: RaftView, ticker: Pick<Ticker, 'timeAfter'>, earlyCampaignMs: number): ActorDetails {
+  const { role, vote, supporters, lastIndex, commit, terms, timeout } = raft.electionDetails(entriesMax)
+  return {
+    facts: {
+      role: role === 'follower' && !raft.isVoter ? 'learner' : role,
+      term: raft.term,
+      leader: raft.leader ?? '',
+      isBound: raft.isInLease,
+      vote: vote ?? '',
+      votes: supporters.join(' '),
+      logIndex: lastIndex,
+      commitIndex: commit,
+      terms: terms.join(' ')
+    },
+    timeout: timeout && {
+      dueMs: Math.min(ticker.timeAfter(timeout.remainingTicks), raft.leader === null ? earlyCampaignMs : Number.POSITIVE_INFINITY),
+      lengthMs: Math.round(ticker.timeAfter(timeout.ticks) - ticker.timeAfter(0))
+    }
+  }
+}
