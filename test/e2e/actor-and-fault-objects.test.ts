@@ -97,7 +97,7 @@ t.test('RBAC applies to actors and faults, and the patch verb alone cannot creat
   t.match((await apply('ours', pause, '--server-side')).stdout, /serverside-applied/)
   await cluster.kubectlOk('delete', 'fault', 'ours')
   t.strictSame((await cluster.get('crds')).items, [])
-  t.match(await cluster.kubectlOk('explain', 'fault.spec.for'), /end the fault after this time/)
+  t.match(await cluster.kubectlOk('explain', 'fault.spec.for'), /end\s+the\s+fault\s+after\s+this\s+time/)
 })
 
 t.test('creating a Fault that kills the apiserver still gets a response, and the fault ends on time', { skip }, async t => {
