@@ -25,6 +25,7 @@ t.test('commands print through the output module, apart from the listed exceptio
   const files = readdirSync('bin', { recursive: true, encoding: 'utf8' }).filter(file => file.endsWith('.ts'))
   const directWriters = files.filter(file =>
     readFileSync(`bin/${file}`, 'utf8')
+      .replaceAll('write(\n', 'write(')
       .split('\n')
       .some(line => /std(out|err)\.write\(|console\./.test(line) && !allowedWrite.test(line))
   )
