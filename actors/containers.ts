@@ -29,7 +29,7 @@ interface ContainersState {
 
 export const containers: Actor<ContainersProtocol & Revisable<ContainersArgs>, ContainersArgs, ContainersState> = {
   name: 'containers',
-  // This actor declares the ports of its containers, because they run in its thread, which loads ports when it starts this actor.
+  // Container actors run in the same thread. Their I/O ports are declared here, so that the thread loads them when it starts.
   ports: container.ports as NonNullable<typeof container.ports>,
   init(ctx, args) {
     if (args.dns !== undefined) ctx.tell(args.dns.supervisor, 'need', { address: args.dns.actor })

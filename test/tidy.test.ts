@@ -202,7 +202,7 @@ const rules: readonly Rule[] = [
   }
 ]
 
-t.test('the layout table has no cycle', async t => {
+t.test('the table of allowed imports between folders has no cycle', async t => {
   t.strictSame(checkLayoutOrder(), [])
   t.equal(checkLayoutOrder({ a: { imports: ['b'] }, b: { imports: [] } }, ['a', 'b']).length, 1)
   t.equal(checkLayoutOrder({ a: { imports: [], types: ['b'] }, b: { imports: [] } }, ['a', 'b']).length, 1)

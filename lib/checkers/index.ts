@@ -1,4 +1,4 @@
-// Checks histories against the guarantees of the store and the API. These are pure functions from histories to violations.
+// Records histories, checks them against the guarantees of the store and the API, and reports violations.
 
 export { checkApi } from './api/check-api.js'
 export { type ApiGuarantee, type ApiViolation, apiGuarantees } from './api/guarantee.js'

@@ -33,7 +33,7 @@ t.test('the same command line produces the same simulation', async t => {
   t.equal(resultOf(first).clients, 3)
 })
 
-t.test('--faults maps catalogue names to the fault variants that a workload generates', async t => {
+t.test('--faults expands `kill --power` to a power loss, and `cut` to three kinds of network partition', async t => {
   const { status, stdout, stderr } = sim('--workload', 'kv', '--for', '1s', '--faults', 'kill --power,cut', '-o', 'json')
   t.equal(status, 0, stderr)
   t.strictSame(JSON.parse(stdout).workloads[0].results[0].troubles, ['powerLoss', 'isolate', 'partition', 'oneWay'])

@@ -12,7 +12,7 @@ const histories = fileURLToPath(new URL('../../../test/checkers/histories/', imp
 const check = (args: readonly string[], input: string | Buffer = '') =>
   spawnSync(process.execPath, [command, 'check', ...args], { encoding: 'utf8', input, maxBuffer: 1 << 26 })
 
-t.test('the exit code reflects the verdict', async t => {
+t.test('the exit code of `kabuki check` tells whether a history passed, violated a guarantee or was undecided', async t => {
   const cases: [file: string, code: number, says: RegExp][] = [
     ['store-good.jsonl', 0, /^passed: 6 operations, 1 watches\n$/],
     ['watch-back-in-time.jsonl', 1, /unique: a watch sees an event once[\s\S]*smallest failing history found[\s\S]*"partial":true/],

@@ -226,7 +226,7 @@ t.test('the checker agrees with a brute-force search on valid and invalid histor
   t.ok(counts.passed > runs / 4 && counts.violated > runs / 10, JSON.stringify(counts))
 })
 
-t.test('a large history with many lost responses is decided without any watch', { skip: skipUnlessLong }, async t => {
+t.test('the store checker passes a large history with many lost responses and no watches', { skip: skipUnlessLong }, async t => {
   for (const seed of [1, 2]) {
     const history = sampleHistory({ seed, operations: 30_000, clients: 50, keys: 300, lostShare: 0.05, watches: 0 })
     const input = { history, coversAllKeys: () => true, compactedMax: 0, isSettled: true }

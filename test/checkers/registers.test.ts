@@ -74,7 +74,7 @@ t.test('a shrunk invalid history is still not linearizable', async t => {
   t.ok(shrunk > 50, `more than 50 histories became smaller (got ${shrunk})`)
 })
 
-t.test('a long register history is decided, and a hard one stops at the step limit', async t => {
+t.test('the register checker passes a long history, and gives up on a highly concurrent one at its search limit', async t => {
   const long = randomOperations(seededRandom(7), 20_000, 1).map(operation => ({ ...operation, outcome: operation.outcome }))
   t.equal(searchRegister(long, null).verdict, 'passed')
   // Many concurrent writes and swaps are followed by an impossible read, so the search would have to try every order.

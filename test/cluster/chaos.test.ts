@@ -42,7 +42,7 @@ t.test('killing every node does not scan all components once per node', async t 
   t.ok(spy.reads <= 10 * 200, `the number of reads is linear in the number of nodes (${spy.reads} reads)`)
 })
 
-t.test('a target reflects the actors that started or exited since it was last resolved', async t => {
+t.test("a machine's components are looked up again for fault injection after an actor starts or exits", async t => {
   const { chaos, runtime } = fakeCluster(2)
   const [handle, address] = [runtime.where.named('worker-1/kubelet'), 'worker-1/web']
   const componentCount = (): number => chaos.targets.named('worker-1').parts.length
@@ -71,7 +71,7 @@ t.test('machines killed under one fault ID each stay down for their own duration
   t.strictSame([chaos.isHeld('worker-1/kubelet'), chaos.isHeld('worker-2/kubelet')], [false, true])
 })
 
-t.test('links can be cut, slowed and healed on a standalone runtime', async t => {
+t.test('`cut`, `slow` and `heal` change the network links between machines without a running cluster', async t => {
   const { chaos, runtime } = fakeCluster(3)
   await chaos.cut('worker-1', 'worker-2')
   await chaos.slow('worker-3', undefined, 5)

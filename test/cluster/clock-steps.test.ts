@@ -25,7 +25,7 @@ function simulateDay(periodsMs: number[], { isBusy = false } = {}) {
 
 const every = (periodMs: number): number[] => Array.from({ length: dayMs / periodMs }, (_, at) => (at + 1) * periodMs)
 
-t.test('short timers do not add many steps to a day, and long timers fire on time', async t => {
+t.test('advancing the clock by a day takes few jumps despite short timers, and long timers fire on time', async t => {
   for (const isBusy of [false, true]) {
     const { steps, fired } = simulateDay([500, 2_000, 30_000, 3_600_000], { isBusy })
     t.ok(steps < 400, `a day takes fewer than 400 steps (${steps})`)
@@ -34,12 +34,12 @@ t.test('short timers do not add many steps to a day, and long timers fire on tim
   t.strictSame(simulateDay([2_000, 300_000]).fired[1], every(300_000))
 })
 
-t.test('many timers can fire in the same clock step', async t => {
+t.test('advancing the clock fires several timers in one jump', async t => {
   const { steps } = simulateDay(Array.from({ length: 100 }, (_, at) => 300_000 + at * 7_001))
   t.ok(steps < 3_200, `a day takes fewer than 3200 steps (${steps})`)
 })
 
-t.test("clock steps are short after a request, and stop at a pod's next deadline", async t => {
+t.test("the clock advances in short jumps after a request, and never jumps past a pod's next deadline", async t => {
   t.equal(chooseStepMs({ quietMs: 0, steps: 0, stepMsMax: 60_000 }, []), 250)
   t.equal(chooseStepMs({ quietMs: dayMs, steps: 0, stepMsMax: 60_000 }, []), 60_000)
   t.equal(chooseStepMs({ quietMs: dayMs, steps: 0, stepMsMax: 60_000 }, [], 2_000), 2_000)

@@ -149,7 +149,7 @@ const cases: readonly (readonly [name: string, record: ClusterRecord | undefined
   ]
 ]
 
-t.test('a candidate gets the right member number or rejection message', async t => {
+t.test('a request to join a cluster gets the right member number or rejection message', async t => {
   for (const [name, record, running, candidate, expected] of cases) {
     const admitted = admitMember({ record, running: new Set(running) }, candidate)
     if (expected instanceof RegExp) t.match(typeof admitted === 'string' && admitted, expected, name)

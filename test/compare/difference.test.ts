@@ -18,7 +18,7 @@ t.test('null, empty and absent values differ, and conditions are matched by type
   t.strictSame(diff({ conditions: conditions('x') }, { conditions: conditions('y').reverse() }), ['conditions[B].status: "x" | "y"'])
 })
 
-t.test('only listed differences count as known', async t => {
+t.test('a difference from real Kubernetes is reported unless it is listed as known', async t => {
   const unknown = (real: object, ours: object) => new Report().unknown('story: step', [real, ours]).length
   t.strictSame(
     [unknown({ order: 'a, b' }, { order: 'b, a' }), unknown({ rules: null }, { rules: [] }), unknown({ answer: '201' }, { answer: '422' })],

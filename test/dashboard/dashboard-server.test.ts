@@ -143,7 +143,7 @@ t.test("the dashboard checks each request's token, host, origin, method and body
   }
 })
 
-t.test('a ticket redirects to the dashboard only once', async t => {
+t.test('a one-time link redirects to the dashboard, and gets 401 when it is used again', async t => {
   host.dispatcher.deliver({
     kind: 'tell',
     from: 'root/main',

@@ -84,7 +84,7 @@ t.test('the history drops old records but keeps the current state', async t => {
   t.equal(readBack(text).length, 16)
 })
 
-t.test("Events come last in the history's base state", async t => {
+t.test('when old records are compacted, Kubernetes Events are listed after the other objects', async t => {
   const history = new HistoryBuffer({ lengthMax: 5_000, ageMsMax: 1_000, messagesPerSecondMax: 100 })
   history.add(0, [object('events/default/a', 1), object('pods/default/a', 2), object('events/default/b', 3), object('pods/default/b', 4)])
   history.add(2_000, [])
@@ -120,7 +120,7 @@ t.test('a reader measures its lag whether the server, the reader or the connecti
   t.equal(lag.msAt(20_000), 14_000, 'a silent connection counts as lag')
 })
 
-t.test('the records before a stream mark are delivered together or not at all', async t => {
+t.test('the stream reader delivers a batch of records only after its end marker arrives', async t => {
   const reader = new StreamReader()
   const text =
     formatTraceLine(head as any) +

@@ -41,11 +41,11 @@ function findOverlaps(selectors) {
   return boxes.flatMap((a, at) => boxes.slice(0, at).flatMap((b, other) => (overlap(a, b) ? [`${selectors[at]} ${selectors[other]}`] : [])))
 }
 
-t.test("the dashboard's frame works in Chromium", { ...unlessChromium, timeout: 3 * timeout }, async t => {
+t.test("the dashboard's layout and navigation work in Chromium", { ...unlessChromium, timeout: 3 * timeout }, async t => {
   const { page, pageErrors } = await openTrace(t, trace, timeout)
   const displayedTime = () => page.getByLabel('Displayed time').first().textContent()
 
-  await t.test('clicking a story entry shows the state at its time', async t => {
+  await t.test('clicking an entry in the event feed shows the state at its time', async t => {
     await page.getByRole('button', { name: /store becomes leader in term 2 6 ms after its predecessor died/ }).click()
     t.match(await displayedTime(), /^4\.006/)
     await page.getByRole('button', { name: /'s store, leader$/ }).waitFor()

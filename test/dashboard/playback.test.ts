@@ -54,7 +54,7 @@ t.test('a trace file opens at its end, and plays from the beginning when a speed
   t.strictSame([play.displayedUs.value, play.playheadUs.value, play.speed.value], [2 * second, undefined, 0])
 })
 
-t.test('a live cluster keeps running while the user looks back or plays it slowly', async t => {
+t.test('live playback can slow down, step back and catch up, but cannot outrun the cluster', async t => {
   const { play, listener } = open({ kind: 'live' })
   play.setSpeed(10)
   t.equal(play.speed.value, 1, 'playback cannot be faster than a live cluster')

@@ -27,7 +27,7 @@ const pages = names
   .map(page => ({ ...page, ...parsePage(page.text) }))
 const lessons = pages.filter(({ name }) => name !== 'README.md')
 
-t.test('numbers and names in the prose are reported unless an output block has them', t => {
+t.test('the lesson check flags numbers and names that are in the prose but in no output block', t => {
   const page = parsePage(
     "```sh\nkabuki playground '#seed=7'\n```\n```text\n1.500 s  control-1 dies, 6 ms later\n```\nIn 6 ms control-1 and control-2 …, in 7 ms, term 1, two seconds later."
   )
@@ -67,7 +67,7 @@ t.test("a lesson's lines match a run even if times and generated names differ", 
   t.end()
 })
 
-t.test('recording copies changed values from the output blocks into the prose', t => {
+t.test("updating a lesson's output blocks also updates the values that its prose takes from them", t => {
   const page = (first, last, took, machine) =>
     `\`\`\`sh\nkabuki playground '#at=${3}'\n\`\`\`\n\n\`\`\`text\n1.000 s  a\n${first}  ${machine} dies\n${last}  back\n\`\`\`\n\n` +
     `At ${first} \`${machine}\` died, for ${took}. Not 4 s.\n<!-- ${took}: ${last} - ${first} -->\n<!-- 4 s: graceMs in a.ts -->\n`

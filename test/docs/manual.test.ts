@@ -65,7 +65,7 @@ const kabuki = await loadProgram()
 const problemsIn = (text: string): string[] =>
   commandsIn(text).flatMap(words => (problemOf(kabuki, words) ? `kabuki ${words.join(' ')}: ${problemOf(kabuki, words)}` : []))
 
-t.test('the checker reports unknown commands and flags', async t => {
+t.test('the documentation check reports unknown kabuki commands and flags', async t => {
   t.strictSame(problemsIn('`kabuki chaos kill leader --wait`\n```sh\nnpx kabuki up -o json -- go test --any\n```'), [])
   t.equal(problemsIn('`kabuki upp`, `kabuki image ad`\n```\nA=$(npx kabuki envtest --plane)\nkabuki sim \\\n --sed 1\n```').length, 4)
 })

@@ -16,7 +16,7 @@ const options = { skip: skipUnlessLong }
 const folder = 'examples/chaos'
 const kabuki = (...args: string[]) => runNode([command, ...args], { PATH: `${path.dirname(kubectlPath())}:${process.env.PATH}` })
 
-t.test('commands run against the cluster, and the reports are written', options, async t => {
+t.test("an experiment's `run` commands reach the cluster, and its JUnit report and trace are written", options, async t => {
   const directory = t.testdir({
     'x.yaml': `cluster: { nodes: 1, stores: 1 }
 steps:

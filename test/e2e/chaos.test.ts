@@ -27,7 +27,7 @@ interface ChaosReport {
   readonly violations: readonly { readonly guarantee: string; readonly excerpt: string }[]
 }
 
-t.test('chaos run rejects an unknown fault and lists the valid ones', async t => {
+t.test('`kabuki chaos run` rejects an unknown fault and lists the valid ones', async t => {
   const { code, stderr } = await runNode([command, 'chaos', 'run', '--faults', 'kill,meteor'])
   t.equal(code, 1)
   t.match(stderr, /there is no fault "meteor"\. Use a list of kill, 'kill --power', pause, cut, partition, slow/)
@@ -35,7 +35,7 @@ t.test('chaos run rejects an unknown fault and lists the valid ones', async t =>
 
 const longOnly = { timeout: timeoutMs + 120_000, skip: skipUnlessLong }
 t.test(`${seconds} s of chaos violate no guarantee`, longOnly, t => survivesChaos(t, []))
-t.test('chaos violates no guarantee when each controller has its own thread', longOnly, t =>
+t.test('`kabuki chaos run --check` finds no violation when each controller has its own thread', longOnly, t =>
   survivesChaos(t, ['--controller-threads', 'each'])
 )
 

@@ -116,7 +116,7 @@ t.test('a leader keeps its Lease against a standby while the clock advances', lo
   t.ok(Date.parse(after.spec.renewTime) - Date.parse(before?.spec.renewTime) > 100_000)
 })
 
-t.test('explore with the clock option reports a program that does not follow the clock', long, async t => {
+t.test("`explore` with the `clock` option reports a program that does not follow the cluster's clock", long, async t => {
   const operator = plantedOf('crash-skips-second-secret')
   const command = ['env', '-u', 'NODE_OPTIONS', ...commandOf(operator)]
   const { error } = await explore({ steps: stepsOf(operator), crds, command, clock: true })

@@ -177,7 +177,7 @@ t.test('cluster.run and kubeconfigFor reject invalid arguments', async t => {
   await t.rejects(cluster.kubeconfigFor({ user: 'ann', group: 'staff' }), /not group$/)
 })
 
-t.test('the client accepts an undefined selector, and until returns a complete object', async t => {
+t.test('the client accepts an undefined selector, and `client.until` returns a complete object', async t => {
   const account = await client.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'listed' } })
   const selectors = { labelSelector: undefined, fieldSelector: 'metadata.name=listed' }
   t.equal((await client.list('v1', 'ServiceAccount', selectors)).length, 1)

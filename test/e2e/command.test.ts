@@ -108,7 +108,7 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
   const cluster = await TestCluster.up({ dataDir: path.join(dataDir, 'one'), args })
   t.teardown(() => cluster.end('SIGKILL'))
 
-  await t.test('status lists the leaders and the actors on each machine', async t => {
+  await t.test('`kabuki status` lists the leaders and the actors on each machine', async t => {
     const overview = await until('nothing is wrong', async () => {
       const text = await cluster.kabukiOk('status')
       return /^problems +none$/m.test(text) && text
@@ -175,7 +175,7 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
     await cluster.kubectlOk('delete', 'pod', 'hello', 'caller')
   })
 
-  await t.test('status works while the API server is held down, and resume restarts it', async t => {
+  await t.test('`kabuki status` works while the API server is held down, and `chaos resume` restarts the server', async t => {
     await cluster.kabukiOk('chaos', 'kill', 'control-0/apiserver', '--stay-down')
     t.not((await cluster.kubectl('get', 'nodes', '--request-timeout=1s')).code, 0)
     t.equal((await actorOf(cluster, 'control-0/apiserver'))?.state, 'held')
@@ -276,7 +276,7 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
     t.strictSame((await cluster.status()).cuts, [])
   })
 
-  await t.test('exhaust causes MemoryPressure, and a node that was shut down comes back on resume', async t => {
+  await t.test('`chaos exhaust` causes MemoryPressure, and `chaos resume` brings back a node that was shut down', async t => {
     t.match(await cluster.kabuki('chaos', 'exhaust', 'control-0', 'memory'), { code: 1, stderr: /control-0 is not a node/ })
     await cluster.kabukiOk('chaos', 'exhaust', 'worker-2', 'memory')
     await cluster.kubectlOk('wait', 'node/worker-2', '--for=condition=MemoryPressure')
@@ -321,7 +321,7 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
   })
 
   let scaledMs = 0 // An upper bound on the real time for which the clock was scaled.
-  await t.test('clock scale makes cluster time run faster', async t => {
+  await t.test('`kabuki clock scale` makes cluster time run faster', async t => {
     scaledMs = performance.now()
     await two.kabukiOk('clock', 'scale', '20')
     const before = await timed(() => two.status())
@@ -338,7 +338,7 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
     scaledMs = performance.now() - scaledMs
   })
 
-  await t.test('Ctrl-C stops a cluster, --detach restarts it with its objects and clock, and down stops it', async t => {
+  await t.test('Ctrl-C stops a cluster, --detach restarts it with its objects and clock, and `kabuki down` stops it', async t => {
     t.equal(await two.end('SIGINT'), 0)
     t.match(await two.kabuki('status'), { code: 1, stderr: /no cluster is running in/ })
     t.match(await runNode([command, 'kubectl', '--data-dir', two.dataDir, 'get', 'pods']), {

@@ -81,7 +81,7 @@ t.test('a real nginx serves requests through an Ingress', { skip }, async t => {
   t.match(await inPod('web', 'ps', '-o', 'user,args'), /^nginx +nginx: worker/m)
 })
 
-t.test('a cut separates Redis from its replica, and heal brings it back', { skip }, async t => {
+t.test('`chaos cut` disconnects Redis from its replica, and `chaos heal` restores replication', { skip }, async t => {
   const image = registry.image('redis')
   const quick = ['--repl-timeout', '3', '--repl-ping-replica-period', '1', '--repl-diskless-sync-delay', '0']
   await apply(

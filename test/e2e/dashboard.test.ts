@@ -173,7 +173,7 @@ t.test('a client that does not read the event stream does not block other client
   )
 })
 
-t.test('trace save writes the recorded history as a plain or gzipped trace', async t => {
+t.test('`trace save` writes the recorded history as a plain or gzipped trace', async t => {
   const directory = t.testdir()
   await cluster.kabukiOk('trace', 'save', `${directory}/plain.trace`)
   await cluster.kabukiOk('trace', 'save', `${directory}/small.trace.gz`, '--for', '200ms')

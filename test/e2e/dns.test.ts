@@ -110,7 +110,7 @@ t.test('lookups fail while DNS is paused, but work without kube-proxy or the con
   t.ok(await untilPodsResolveTo(apiServiceIp))
 })
 
-t.test("completed lookups do not exhaust the fabric's sessions", { timeout }, async t => {
+t.test('12,000 lookups, each from a new client, do not exhaust the UDP sessions of the cluster network', { timeout }, async t => {
   for (let count = 0; count < 12_000; count++) {
     const resolver = new Resolver({ timeout: 5_000, tries: 1 })
     resolver.setServers(hostResolver.getServers())

@@ -57,7 +57,7 @@ t.test('an invalid command line exits with code 2, because code 1 means findings
   t.match(readFileSync(join(folder, 'old.xml'), 'utf8'), 'tests="1" failures="0" errors="1"')
 })
 
-t.test('explore has no verdict if its time limit expires before the runs without faults have finished', async t => {
+t.test('`explore` gives no verdict if its time limit expires before the runs without faults have finished', async t => {
   const { code, stdout } = await explore(createProject(t), 'steps', ...quickFlags, '--for', '1s', ...operator)
   t.equal(code, 2)
   t.match(stdout, /^no verdict: stopped before learning/m)
@@ -80,7 +80,7 @@ t.test('a finding comes with a log, a trace and a working replay command, and ca
   t.match(again.stdout, 'passed: no findings, 1 accepted')
 })
 
-t.test('the steps module from the docs runs, and its invariants are checked', { skip }, async t => {
+t.test('`explore` runs the example steps.mjs from the docs, and reports a failing invariant that is added to it', { skip }, async t => {
   const [, module] = /```js\n(const site .*?)```/s.exec(readFileSync('docs/reference/explore.md', 'utf8'))
   const failingInvariant =
     "export const eventually = { 'no site says Good day': now => now.find(site)?.spec.greeting === 'Good day' && 'one does' }"
@@ -129,16 +129,21 @@ t.test('a setup that fails without any fault is reported with a suggested fix', 
   }
 })
 
-t.test('an upgrade passes if the new version takes over, and has no verdict if the old one does not work', { skip }, async t => {
-  const folder = createProject(t)
-  const upgradeFrom = (old: string) => explore(folder, 'steps', ...quickFlags, '--plan', 'upgrade:1-*', '--upgrade-from', old, ...operator)
-  const passed = await upgradeFrom(`sh -c 'exec node operator.mjs'`)
-  t.strictSame([passed.code, /1 plan: 1 passed/.test(passed.stdout)], [0, true], passed.stdout)
-  const broken = await upgradeFrom(`sh -c 'echo "no such flag"; exit 1'`)
-  t.equal(broken.code, 2)
-  t.match(broken.stdout.replace(/\s+/g, ' '), 'the old version exits in step start; its last output was: no such flag')
-  t.match(await upgradeFrom('./gone'), { code: 2, stderr: /program \.\/gone not found/ })
-})
+t.test(
+  '`explore --upgrade-from` passes if the new operator takes over, and gives no verdict if the old one does not work',
+  { skip },
+  async t => {
+    const folder = createProject(t)
+    const upgradeFrom = (old: string) =>
+      explore(folder, 'steps', ...quickFlags, '--plan', 'upgrade:1-*', '--upgrade-from', old, ...operator)
+    const passed = await upgradeFrom(`sh -c 'exec node operator.mjs'`)
+    t.strictSame([passed.code, /1 plan: 1 passed/.test(passed.stdout)], [0, true], passed.stdout)
+    const broken = await upgradeFrom(`sh -c 'echo "no such flag"; exit 1'`)
+    t.equal(broken.code, 2)
+    t.match(broken.stdout.replace(/\s+/g, ' '), 'the old version exits in step start; its last output was: no such flag')
+    t.match(await upgradeFrom('./gone'), { code: 2, stderr: /program \.\/gone not found/ })
+  }
+)
 
 t.test('a replay reuses the cached runs without faults, unless a module that the operator imports has changed', { skip }, async t => {
   const folder = createProject(t, { 'main.mjs': "await import('./operator.mjs')" })

@@ -59,12 +59,12 @@ t.test('a finding is shrunk to manifests that reproduce it', longTest, async t =
   )
 })
 
-t.test('a schema without types is rejected', longTest, async t => {
+t.test('explore() rejects a CRD whose schema has no typed field', longTest, async t => {
   const { error } = await explore({ ...options, crds: [crdWith({ type: 'object', 'x-kubernetes-preserve-unknown-fields': true })] })
   t.equal(error?.message, 'the schema of Database has no field with a type')
 })
 
-t.test('a sample is rejected if every change to a field makes it invalid', longTest, async t => {
+t.test('explore() reports an error if the API rejects every single-field change to the sample resource', longTest, async t => {
   const properties = { config: { type: 'string' }, replicas: { type: 'integer' }, tls: { type: 'boolean' } }
   const rules = [{ rule: 'self == oldSelf', message: 'the spec is immutable' }]
   const { error } = await explore({ ...options, crds: [crdWith({ type: 'object', properties, 'x-kubernetes-validations': rules })] })

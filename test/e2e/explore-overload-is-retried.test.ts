@@ -12,7 +12,7 @@ const example = {
 }
 const resetNextConnection = (cluster: RunningCluster) => cluster.chaos.api({ user: 'kubernetes-admin', reset: true, times: 1 })
 
-t.test('a cluster that dies before the first run is replaced', longTest, async t => {
+t.test('explore() replaces a cluster that dies before the first run', longTest, async t => {
   let clusters = 0
   async function setup({ dataDir }: RunningCluster) {
     const { pid } = (await callControl(controlSocketPath(dataDir), { method: 'ping', params: {} }, 10_000)) as { pid: number }
@@ -23,7 +23,7 @@ t.test('a cluster that dies before the first run is replaced', longTest, async t
   t.match(report.notices.join(), "kabuki's own cluster failed")
 })
 
-t.test('a step whose connection is always reset is reported as overload, not as an input error', longTest, async t => {
+t.test('explore() reports repeated connection resets as overload, not as an input error', longTest, async t => {
   async function run(cluster: RunningCluster) {
     await resetNextConnection(cluster)
     await cluster.client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } })
@@ -32,7 +32,7 @@ t.test('a step whose connection is always reset is reported as overload, not as 
   t.match(error, { reason: 'overloaded', message: /failed 4 times, which is not caused by your input/ })
 })
 
-t.test('an error in the setup is reported at once', longTest, async t => {
+t.test('explore() reports an error in the setup function without retrying', longTest, async t => {
   let calls = 0
   const { error } = await explore({ ...example, setup: () => Promise.reject(new Error(`mistake ${++calls}`)) })
   t.match(error, { reason: 'input', message: 'mistake 1' })

@@ -47,7 +47,7 @@ t.test('commands report the impact of faults on a cluster with a workload', { sk
     t.match((await chaos(`heal ${report.id}`)).report.done, /never fired/)
   })
 
-  await t.test('--wait sends its own writes, which a full store also rejects', async t => {
+  await t.test('`chaos --wait` sends test writes, and none succeeds while the disks of the store are full', async t => {
     // Fill the disks first, because a write that is in flight while they fill may still succeed.
     await chaos('fill-disk control-0,control-1,control-2')
     const { report } = await chaos('pause worker-1/kube-proxy --wait --timeout 1s')
@@ -55,13 +55,13 @@ t.test('commands report the impact of faults on a cluster with a workload', { sk
     t.type((await chaos('heal --all --wait')).report.firstWriteAfterMs, 'number', 'a write succeeds after the fault is healed')
   })
 
-  await t.test('--wait does not report a removed node as a problem', async t => {
+  await t.test('`chaos --wait` does not report a removed node as a problem', async t => {
     await cluster.kabukiOk('node', 'add')
     await cluster.kabukiOk('node', 'remove', 'worker-3')
     t.strictSame((await chaos('heal --all --wait')).report.problems, [])
   })
 
-  await t.test('--wait times out and leaves the fault active', async t => {
+  await t.test('`chaos --wait` times out and leaves the fault active', async t => {
     const { code, report } = await chaos('pause worker-1/kube-proxy --wait --timeout 1s')
     t.equal(code, 1)
     t.hasStrict(report, { allWellAfterMs: null, isInForce: true, problems: [{ text: 'worker-1/kube-proxy is paused' }] })
@@ -83,7 +83,7 @@ t.test('commands report the impact of faults on a cluster with a workload', { sk
     await cluster.kubectlOk('rollout', 'status', 'deployment/web', '--timeout', '60s')
   })
 
-  await t.test('chaos run fails if a Deployment has not recovered afterwards', async t => {
+  await t.test('`chaos run` fails if a Deployment has not recovered afterwards', async t => {
     await cluster.kubectlOk('cordon', 'worker-1', 'worker-2')
     const run = chaos('run --probe service/web --faults slow --for 10s --seed 1')
     await until('the first fault is active', async () => Object.keys((await cluster.status()).slowMs ?? {}).length > 0)

@@ -323,23 +323,27 @@ t.test('the checkers pass, no acknowledged write is lost, and no component wrote
   }
 })
 
-t.test('each final check detects a planted violation', { timeout }, async t => {
-  const name = acknowledged[0] as string
-  await members[0].machine.run(['etcdctl', '--endpoints', controlPlane.etcdUrls.join(), 'del', `/registry/configmaps/default/${name}`])
-  t.strictSame(await findLostWrites(members[1]), [name], 'an entry that etcd has lost is detected')
-  const writes = members.flatMap(readAuditedWrites)
-  const nonLeaderWrite = { ...(writes.findLast(({ isLeaseWrite }) => !isLeaseWrite) as (typeof writes)[number]), member: 'another' }
-  t.strictSame(
-    findWritesWithoutLease([...writes, nonLeaderWrite]),
-    [nonLeaderWrite],
-    'a write by a member that is not the leader is detected'
-  )
-  for (const { watches } of round.recorder.sessions) for (const { events } of watches) events.splice(1, 1)
-  t.match(
-    checkApi(round.recorder, true)
-      .map(({ guarantee }) => guarantee)
-      .join(),
-    'miss nothing',
-    'a watch that drops an event is detected'
-  )
-})
+t.test(
+  'the final checks of this file detect deliberate violations, such as a lost write or a write by a non-leader',
+  { timeout },
+  async t => {
+    const name = acknowledged[0] as string
+    await members[0].machine.run(['etcdctl', '--endpoints', controlPlane.etcdUrls.join(), 'del', `/registry/configmaps/default/${name}`])
+    t.strictSame(await findLostWrites(members[1]), [name], 'an entry that etcd has lost is detected')
+    const writes = members.flatMap(readAuditedWrites)
+    const nonLeaderWrite = { ...(writes.findLast(({ isLeaseWrite }) => !isLeaseWrite) as (typeof writes)[number]), member: 'another' }
+    t.strictSame(
+      findWritesWithoutLease([...writes, nonLeaderWrite]),
+      [nonLeaderWrite],
+      'a write by a member that is not the leader is detected'
+    )
+    for (const { watches } of round.recorder.sessions) for (const { events } of watches) events.splice(1, 1)
+    t.match(
+      checkApi(round.recorder, true)
+        .map(({ guarantee }) => guarantee)
+        .join(),
+      'miss nothing',
+      'a watch that drops an event is detected'
+    )
+  }
+)

@@ -96,7 +96,7 @@ t.test("a connection through a third node's NodePort needs that node's link to t
   t.ok(await waiting)
 })
 
-t.test('a fault warns about datagrams only after a module has used them', async t => {
+t.test('`chaos slow` warns that it misses UDP traffic only after a JS module in the pod has used UDP', async t => {
   const slow = () => cluster.kabukiOk('chaos', 'slow', 'pod/caller', '--for', '1ms')
   t.notMatch(await slow(), /warning/)
   await sh('curl -s caller/udp')

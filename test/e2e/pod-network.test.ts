@@ -98,7 +98,7 @@ t.test('a pod gains no access by changing its own routes and addresses', async t
   t.match(await podB.dial('127.0.0.1', 80, silenceTimeoutMs), /^(ECONNREFUSED|silence)$/)
 })
 
-t.test('a cut stalls open connections, and they resume when it is healed', async t => {
+t.test('the `cut` fault stalls open connections between pods, and they resume when it ends', async t => {
   t.equal(await podA.ask(at.b, 80, successTimeoutMs), at.a)
   await setLinks({ 'one>two': { cut: true }, 'two>one': { cut: true } })
   t.strictSame(await all(podA.dial(at.b, 80, successTimeoutMs), podA.dial(at.standIn, 80, successTimeoutMs)), [
@@ -263,7 +263,7 @@ t.test('a network policy applies to the endpoint that the Service selected', asy
   await kernel.set({ firewall: noFirewall })
 })
 
-t.test('a partition stalls connections through a Service, and a cut resets them', async t => {
+t.test('the `partition` fault stalls connections through a Service, and the `cut` fault resets them', async t => {
   await setServiceTarget(to(at.b, 80))
   t.equal(await podA.ask(vip, 80, successTimeoutMs), at.a)
   await setLinkBothWays({ cut: true, silent: true })

@@ -50,7 +50,7 @@ t.test('the example controller creates missing budgets, reverts changes and dele
   await lacksBudget('before')
 })
 
-t.test("a user's controller catches up after a pause, a cut and a kill", { skip }, async t => {
+t.test("a user's controller catches up after the `pause`, `cut` and `kill` faults", { skip }, async t => {
   for (const [fault, recovery] of [
     ['pause', 'resume'],
     ['cut', 'heal']

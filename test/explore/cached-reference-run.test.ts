@@ -19,7 +19,7 @@ const { reference } = learnReference([buildRun(), buildRun(), buildRun()])
 const isValidFor = (change: object, comparesPlans: boolean) =>
   isReferenceCurrent(reference, [buildRun(change), buildRun(change)], comparesPlans)
 
-t.test('a cached reference is valid only while the state, masks and plans are unchanged', async t => {
+t.test('cached fault-free runs are valid only while the state, the set of random fields and the fault plans are unchanged', async t => {
   t.ok(isValidFor({}, true))
   t.notOk(isValidFor({ size: '2' }, false), 'a different state invalidates the reference')
   t.notOk(isValidFor({ token: 'fixed' }, false), 'a masked value that is no longer random invalidates the reference')
@@ -27,7 +27,7 @@ t.test('a cached reference is valid only while the state, masks and plans are un
   t.ok(isValidFor({ writesTwice: true }, false), 'a new write does not matter for a replay')
 })
 
-t.test('one control run is enough only for a replay without random values', async t => {
+t.test('validating the cache takes one run for a replay without random values, and two runs otherwise', async t => {
   const plain = learnReference([1, 2, 3].map(() => buildRun({ token: 'fixed' }))).reference
   t.strictSame([controlRunsNeeded(plain, false), controlRunsNeeded(plain, true), controlRunsNeeded(reference, false)], [1, 2, 2])
 })

@@ -51,7 +51,7 @@ t.test('write loops, restarts and deletions in an idle cluster are anomalies', a
     )
 })
 
-t.test('a loop that writes only a status is a note', async t => {
+t.test('a write loop that changes only the status subresource is reported only as a note', async t => {
   const run = buildRun(writes(11))
   for (const request of run.steps[1]?.requests.slice(-11) ?? []) Object.assign(request, { subresource: 'status' })
   t.strictSame(
@@ -60,7 +60,7 @@ t.test('a loop that writes only a status is a note', async t => {
   )
 })
 
-t.test('an operator whose connection is silent may exit, but not panic', async t => {
+t.test('during the `silent` fault, an operator panic counts as a crash, but an exit after losing leadership does not', async t => {
   const oraclesOf = (output: string) => {
     const exits = [{ step: 'create', user: 'operator', code: 1, signal: null, output }]
     const run = buildRun(() => undefined)

@@ -46,7 +46,7 @@ function plansFor(runs: RecordedRun[]) {
 const idsOf = (runs: RecordedRun[], kind: string) => plansFor(runs).flatMap(plan => (plan.kind === kind ? [plan.id] : []))
 const threeRuns = (options = {}) => [buildRun(options), buildRun(options), buildRun(options)]
 
-t.test('a write gets one plan with a descriptive id if all reference runs have it', async t => {
+t.test('a write gets one `kill` plan with a descriptive id if it occurs in every fault-free run', async t => {
   const ids = [
     'kill:create:create:secrets:key-_:1',
     'kill:create:create:configmaps:web:1',
@@ -113,7 +113,7 @@ t.test('read faults target the first reads of an object and the first read after
   t.strictSame(idsOf(runs, 'read'), [`${get}:1`, `${get}:4`, 'read:grow:list:secrets:all:1', `${get}:2`])
 })
 
-t.test('a stale list can show a deletion after the object was recreated', async t => {
+t.test('an `old-list` fault is planned that serves a list from the time of a deletion after the object was recreated', async t => {
   const plan = plansFor(threeRuns({ hasFinalizer: true })).find(({ id }) => id === 'old-list:again:widgets:in:delete')
   t.hasStrict(plan, { step: 'again', asOf: { step: 'delete', moment: 'applied' } })
 })

@@ -27,7 +27,7 @@ function keysAfter(configMapName: string, image: string, takeOver: (script: RunS
   return findAnomalies(reference, script.run({ kind: 'upgrade', step: 'create' })).map(({ key }) => key)
 }
 
-t.test('only the state after the takeover counts, and a migration may replace objects and run commands', async t => {
+t.test('an upgraded operator may replace objects and run commands, but an old object that it leaves behind is reported', async t => {
   const migrate = (script: RunScript) => {
     script.operator.put('ConfigMap new')
     script.exec('web-0', 'migrate')
@@ -40,7 +40,7 @@ t.test('only the state after the takeover counts, and a migration may replace ob
   t.strictSame(keysAfter('old', 'web:2', cleanUp), [])
 })
 
-t.test('a pod that restarts and a claim that is recreated are reported, although the state is right', async t => {
+t.test('an upgrade that restarts a pod or recreates a volume claim is reported, even if the final state is correct', async t => {
   const restarted = ['restarted:pod:default/web-N']
   t.strictSame(
     keysAfter('new', 'web:2', ({ operator }) => operator.replace('Pod web-0')),

@@ -56,7 +56,7 @@ t.test('an exploration of all plans passes only if a fault fired and nothing is 
   t.hasStrict(report({ plans: plansWith('not-played') }, { selection: 'list' }), { result: 'passed', ended: 'listed' })
 })
 
-t.test('an exploration that runs out of time passes only after half of its plans, or 50', async t => {
+t.test('an exploration that runs out of time passes only if at least half of its fault plans, or 50 of them, have passed', async t => {
   const timedOutReport = (passed: number, notPlayed: number, notFired = 0, overrides = {}) => {
     const outcomes = Object.entries({ passed, 'not-played': notPlayed, 'not-fired': notFired })
     return report({ ended: 'time', plans: plansWith(...outcomes.flatMap(([outcome, count]) => Array(count).fill(outcome))), ...overrides })

@@ -150,7 +150,7 @@ const scenarios: [string, Scenario, string[]][] = [
 ]
 for (const [title, scenario, expected] of scenarios) t.strictSame(summary(scenario), expected, title)
 
-t.test('for a guessed or pausing spec, only the state after the undo is checked', async t => {
+t.test('an object left behind by an update is not reported if the new value was guessed or pauses the operator', async t => {
   const scenario = { a: data('1') }
   t.strictSame(summary(scenario), ['left-behind:configmap:default/web'])
   t.strictSame(summary(scenario, { isGuess: true }), [])
@@ -166,7 +166,7 @@ t.test('a crash is detected in both the fresh run and the updated run', async t 
   t.strictSame(summary({ undo: ({ facts }) => Object.assign(facts, { log }) }), ['crash:nil.map:web.*Site.scale'])
 })
 
-t.test('a value counts as having no effect only if neither run shows an effect', async t => {
+t.test('a field change counts as having no effect only if neither a fresh start nor an update shows an effect', async t => {
   t.equal(verdictFor({}).hasNoEffect, true)
   t.equal(verdictFor({ a: data('1'), b: data('2'), update: data('2'), undo: data('1') }).hasNoEffect, false)
   t.equal(verdictFor({ update: script => script.exec('web-0', 'reload') }).hasNoEffect, false)
@@ -186,7 +186,7 @@ t.test('only a difference that would be a finding waits for the full timeout', a
   t.strictSame(waits({ a: data('1'), b: data('2') }), [true, true])
 })
 
-t.test('a run with a fault is not reported for being correct where the reference is wrong', async t => {
+t.test('a run with a fault is not reported for being correct where the fault-free runs are wrong', async t => {
   const updateScript = (work: Work): RunScript => {
     const script = created('small', data('1'))
     script.step('update')

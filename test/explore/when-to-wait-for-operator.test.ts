@@ -10,7 +10,7 @@ function entry(text: string) {
   return { verb, resource, apiGroup: group.join('.'), namespace, denied: text.endsWith('!') ? {} : undefined }
 }
 
-t.test('the requests of an operator show whether it can see a Site in the default namespace', async t => {
+t.test('the requests of an operator show whether it can see a custom resource in the default namespace', async t => {
   const rows: [name: string, asked: string[], isBlind: boolean][] = [
     ['the operator watches another namespace', ['watch sites.example.com shop'], true],
     ['the operator watches another kind', ['watch widgets.example.com', 'watch configmaps'], true],

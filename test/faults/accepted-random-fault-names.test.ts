@@ -22,7 +22,7 @@ t.test('each fault that a command can generate has a catalogue name, with four k
     t.strictSame(new Set(read(catalogueNamesOf(supported).join(','), supported)), new Set(supported))
 })
 
-t.test('each name of power loss means power loss in each command', async t => {
+t.test('each command accepts `kill --power`, `power-off` and `powerLoss` as names for power loss', async t => {
   for (const name of ['kill --power', 'power-off', 'powerLoss']) {
     t.strictSame(read(name, liveFaultKinds), ['power-off'])
     t.strictSame(read(name, workloads.kv.faults), ['powerLoss'])

@@ -7,7 +7,7 @@ import { variants } from './effects/expectations.js'
 import { runFaultMatrix } from './effects/fault-matrix.js'
 import { simulatorBackend } from './effects/simulator-backend.js'
 
-t.test('every fault of the catalogue has expectations', async t => {
+t.test('the table of expected effects covers every fault in the catalogue', async t => {
   t.strictSame(
     Object.keys(variants),
     catalogue.flatMap(({ name, endsFaults }) => (endsFaults ? [] : name))

@@ -105,7 +105,7 @@ t.test('a partly resumed fault lists only the targets that are still paused', as
   t.strictSame(host.injector.activeFaults[0].targets, ['control-0/apiserver', 'control-0/controller-manager'])
 })
 
-t.test('each form of heal and resume ends exactly the faults that it matches', async t => {
+t.test('each form of `heal` and `resume` ends exactly the faults that it matches', async t => {
   const table: [object, string[]][] = [
     [{ action: 'heal', all: true }, []],
     [{ action: 'heal' }, ['pause-4', 'kill-5']],
@@ -140,7 +140,7 @@ t.test('healing one link of a fault leaves its other links cut', async t => {
   t.throws(() => host.inject({ action: 'heal', targets: ['cut-2'] }), /there is no fault cut-2/)
 })
 
-t.test('a heal that does not end a pause reports that the pause is still active', async t => {
+t.test('a `heal` command that does not end a `pause` fault reports that the fault is still active', async t => {
   const host = new RecordingHost()
   host.inject({ action: 'pause', targets: ['scheduler'] })
   t.match(host.inject({ action: 'heal', targets: ['scheduler'] }).done, /\nstill active: pause-1; `kabuki chaos heal pause-1` ends it$/)
@@ -181,7 +181,7 @@ t.test('at the limit of active faults, new faults are rejected but healing works
 })
 
 t.test(
-  'a partition still drops packets silently when combined with a cut, and only a partition with one target marks a machine as isolated',
+  '`partition` still drops packets silently when combined with `cut`, and marks a machine as isolated only if it is the sole target',
   async t => {
     const [partition, cut] = ['partition worker-1 control-0', 'cut worker-1 control-0']
     const silent = { cut: true, silent: true }

@@ -37,7 +37,7 @@ t.test('a pod fault keeps a label selector, but resolves a glob to pod names', a
   t.strictSame([host.conditions.pods, host.ids], [[], []])
 })
 
-t.test('resume ends the pause of a pod and no other fault, and heal ends both', async t => {
+t.test('`resume` ends the pause of a pod and no other fault, and `heal` ends both', async t => {
   const host = new RecordingHost()
   host.inject({ action: 'pause', targets: ['pod/web-*'], container: 'c' })
   host.inject({ action: 'fail-pull', targets: ['pod/web-0'] })

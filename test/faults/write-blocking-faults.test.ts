@@ -6,7 +6,7 @@ import type { ApiRule } from '../../lib/kubernetes/apiserver/index.js'
 
 const rule = (overrides: Partial<ApiRule>): ApiRule => ({ id: 'api-1', effect: { is: 'fail', code: 500 }, ...overrides })
 
-t.test('only rules that match every write by the administrator delay the first write', async t => {
+t.test('writeDelayMs counts only the API fault rules that match every write by the administrator', async t => {
   for (const overrides of [
     {},
     { user: 'kubernetes-admin' },

@@ -71,7 +71,7 @@ const runSearch = (batch: SeedBatch, runSeed: (seed: number, attempt: number) =>
     () => {}
   )
 
-t.test('a search passes if all seeds cover the required events', async t => {
+t.test('a seed search passes if all seeds cover the required events', async t => {
   const all = await runSearch(batchOf(200, { twice: 20 }), seed => resultOf(seed))
   t.ok(hasSearchPassed(all))
   t.equal(all.lots[0]?.results.length, 200, 'seeds that ran twice are counted once')

@@ -14,7 +14,7 @@ t.test('timeouts and broken connections count as internal failures, and do not b
   t.ok(isInternalFailure(new ApiError(429, { message: 'Too many requests, please try again later.' })))
 })
 
-t.test("API rejections and a step's own timeout are attributed to the user's input", async t => {
+t.test("`explore` attributes API rejections and timed-out waits for a condition to the user's input", async t => {
   const errors = [
     inFile(new ApiError(422, { message: 'spec.names.plural: Required value' })),
     new ApiError(500, { message: 'failed calling webhook "site.example.com": socket hang up' }),

@@ -13,7 +13,7 @@ const invalidOptions: [options: object, message: RegExp][] = [
   [{ jobs: 65 }, /jobs must be a whole number from 1 to 64/]
 ]
 
-t.test('explore rejects malformed options', async t => {
+t.test('`explore` rejects malformed options', async t => {
   for (const [options, message] of invalidOptions) {
     const { ok, text } = await explore({ command: ['manager'], steps: [], ...options })
     t.match({ ok, text: text.replace(/\s+/g, ' ') }, { ok: false, text: message }, JSON.stringify(options))

@@ -11,7 +11,7 @@ const text = (...objects: object[]): string => objects.map(item => JSON.stringif
 const a = text(object('ConfigMap', 'a'))
 const outline = (input): string[] => readWorkload(input).steps.map(step => `${step.name}: ${step.objects.map(item => item.metadata.name)}`)
 
-t.test("a folder's manifests become steps in the order of their names, each with a shell-safe name", async t => {
+t.test("`explore` turns a folder's manifests into workload steps, ordered by file name and with shell-safe names", async t => {
   const files = { '10-b.yml': a, '9-a.YAML': a, 'web.yaml': a, 'web-2.json': a, 'delete.yaml': a, 'für $(x).yaml': a }
   const others = {
     'empty.yaml': '# later\n',
@@ -24,7 +24,7 @@ t.test("a folder's manifests become steps in the order of their names, each with
   t.strictSame(names, ['9-a', '10-b', 'delete-2', 'fur-x', 'web', 'web-2'])
 })
 
-t.test('an object that appears again in the same file starts a new step', async t => {
+t.test('`explore` splits a manifest into separate workload steps where an object appears again', async t => {
   const folder = t.testdir({
     'all.yaml': text(object('Secret', 's'), object('ConfigMap', 'a'), object('ConfigMap', 'a'), object('Pod', 'p'))
   })
@@ -39,7 +39,7 @@ t.test('kubectl output saved by PowerShell is read, without the metadata that ot
   ])
 })
 
-t.test('CRDs, webhooks and namespaces that no step creates are installed before the first step', async t => {
+t.test('`explore` sets aside CRDs, webhooks and undeclared namespaces to install before the workload', async t => {
   const [crd, webhook] = [object('CustomResourceDefinition', 'c'), object('ValidatingWebhookConfiguration', 'w')]
   const objects = [object('Namespace', 'own'), object('Pod', 'p', { namespace: 'own' }), object('Pod', 'q', { namespace: 'shop' })]
   const workload = readWorkload([

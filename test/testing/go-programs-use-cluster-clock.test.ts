@@ -7,7 +7,7 @@ import { goEdits } from '../../lib/testing/clock/go-sources.js'
 const toolchain = { GOVERSION: 'go1.26.8', GOROOT: '/go', GOMODCACHE: '/home/go/pkg/mod' }
 const read = (path: string): string => goEdits.flatMap(({ file, old }) => (path === `/go/src/${file}` ? old : [])).join('\n')
 
-t.test('the Go overlay applies every edit to a file', async t => {
+t.test('the Go build overlay applies both clock patches to runtime/time.go', async t => {
   t.match(buildOverlay({ ...toolchain, GOVERSION: 'go1.27rc1' }, read)['/go/src/runtime/time.go'], /kabukiNow.*kabukiOnSleep/s)
 })
 

@@ -45,7 +45,7 @@ t.test('a new node gets the next number, or the first free one after the maximum
   for (const [taken, name] of cases) t.equal(nextNodeName(threeNodes, taken), name)
 })
 
-t.test('adding and removing nodes changes the spec of no remaining actor except the fabric', async t => {
+t.test('adding and removing nodes changes the spec of no remaining actor except the network actor `root/fabric`', async t => {
   const argsOf = (nodeChanges: NodeChanges) =>
     new Map(
       buildTopology({ ...defaultClusterConfig, nodes: 12, zones: ['a', 'b'] }, { ...simulatedEnvironment, hasThreads: true, nodeChanges })

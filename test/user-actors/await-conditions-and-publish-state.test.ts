@@ -77,20 +77,20 @@ const rows: readonly (readonly [title: string, main: string, on: string, result:
 for (const [title, main, on, result] of rows)
   t.test(title, async t => t.strictSame(await resultsOf(main, on), [JSON.stringify(result), JSON.stringify(result)]))
 
-t.test('flows that wake each other forever break a rule', async t => {
+t.test('coroutines that wake each other forever are reported, in the simulator and on threads', async t => {
   const main = `const play = function* (n) { for (;;) { yield* until(() => state.n === n, 100); state.n = 1 - n } }; ctx.run(play(1)); yield* play(0)`
   const [simulated, real] = await resultsOf(main)
   t.match(simulated, /^a\/x, in init, kept the system busy/)
   t.match(real, /^a\/x, in init, woke its own flows over 20000 times in a row at system.ts:2/)
 })
 
-t.test('finished waits do not count towards the limit of flows', async t => {
+t.test('finished `until` and `sleep` calls do not count towards the limit on coroutines', async t => {
   const main = `for (let i = 0; i < 11000; i++) { yield* until(() => false, 1); yield* sleep(1) } ctx.show({ done: true })`
   const system = await loadSource(systemOf(main, '', `settleMs: 60000, eventually: { done: facts => facts['a/x'].done === true }`))
   t.strictSame(simulateSeed(system).verdict, { operations: 0 })
 })
 
-t.test('invariants get copies of arrays and objects, and the trace gets JSON text', async t => {
+t.test('arrays and objects published with `ctx.show` reach invariants as frozen copies, and the trace as JSON text', async t => {
   const main = `const log = []
     for (const step of [() => {}, () => log.push({ term: 1 }), () => {}, () => log[0].term++]) {
       step()
@@ -108,7 +108,7 @@ t.test('invariants get copies of arrays and objects, and the trace gets JSON tex
   )
 })
 
-t.test('an invariant cannot change a fact', async t => {
+t.test('an invariant cannot modify the state that an actor published', async t => {
   const system = await loadSource(systemOf('ctx.show({ log: [2, 1] })', '', `always: { it: facts => facts['a/x'].log.sort()[0] === 1 }`))
   t.match(
     stripTempDir(simulateSeed(system).verdict.failure?.excerpt ?? ''),

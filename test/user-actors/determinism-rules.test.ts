@@ -73,7 +73,7 @@ t.test('a rule violation in a handler is reported with the actor, the message an
   }
 })
 
-t.test('a system that is never idle breaks a rule', async t => {
+t.test('an actor system that is never idle fails the simulation', async t => {
   for (const handler of [`go: ctx => ctx.timer('tick', 0)`, `go: ctx => ctx.tell(ctx.self, 'go')`])
     t.match(
       simulateSeed(await loadSource(systemOf(handler))).verdict.failure?.excerpt,

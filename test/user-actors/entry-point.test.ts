@@ -57,7 +57,7 @@ t.test('messages, replies, arguments and timers are type-checked', async t => {
   t.strictSame(start(store, { peer: 'b/store' }), { actor: store, args: { peer: 'b/store' } })
 })
 
-t.test('programs that treat facts as scalars still compile', async t => {
+t.test('programs that treat published state values as scalars still compile', async t => {
   const facts: Facts = { 'a/x': { n: 1, log: [1] } }
   const n: string | number | boolean | undefined = facts['a/x']?.n
   const log: readonly number[] = facts['a/x']?.log ?? []

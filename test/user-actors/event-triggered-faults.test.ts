@@ -33,7 +33,7 @@ const rounds = `${actorsImport}
     faults: [], always: { any: () => true }, forMs: 2000, settleMs: 500
   })`
 
-t.test('steps round-trip through their text form with any message name, and invalid steps are rejected', t => {
+t.test('event-triggered faults round-trip through their text form with any message name, and invalid ones are rejected', t => {
   for (const text of [
     'kill:n2/raft@saved.3:1ms,power:n2/raft@saving.1:300ms,pause:n1/raft@timer.election.2:40ms',
     'cut:n1/raft@show.role.2:300ms:n2+n3',
@@ -63,7 +63,7 @@ t.test('steps round-trip through their text form with any message name, and inva
   t.end()
 })
 
-t.test('each step affects its target event and nothing else', async t => {
+t.test('each event-triggered fault affects its target event and nothing else', async t => {
   const system = await loadSource(rounds)
   const rows = [
     ['', 'b1 c1 b2 c2', undefined],
@@ -92,7 +92,7 @@ t.test('each step affects its target event and nothing else', async t => {
   }
 })
 
-t.test('a pause delays a timer, and a held message waits for its release event', async t => {
+t.test('a `pause` fault delays a timer, and a `hold` fault delays a message until its release event', async t => {
   const system = await loadSource(rounds)
   const tenthsOf = (text: string): number[] => {
     const times: number[] = []
@@ -106,7 +106,7 @@ t.test('a pause delays a timer, and a held message waits for its release event',
   t.strictSame(tenthsOf('hold:a/one@send.note.1:900ms:c/one@receive.note.2'), [1, 2, 2, 2])
 })
 
-t.test('the description of a run lists the changes of facts, and the state that a restart lost', async t => {
+t.test('the description of a run lists the changes to published state, and the state that a restart lost', async t => {
   const { stepper } = simulateSeed(await loadSource(rounds), 1, { steps: parseSteps('kill:a/one@saving.2:1ms') })
   t.strictSame(
     stepper.storyUntil(300_000).map(({ text }) => text),
@@ -133,13 +133,13 @@ t.test('the failure of a duplicated request is never definite, because its copy 
   t.strictSame(logsOf('repeat:b/client@send.put.1:500ms'), ['false', 'done'])
 })
 
-t.test('steps that match no event do not change the run', async t => {
+t.test('a fault whose trigger matches no event does not change the run', async t => {
   const system = await loadSource(registerSource({ saves: true, faults: ['kill', 'cut', 'pause', 'duplicate', 'fail-disk'] }))
   for (const seed of [1, 2, 3])
     t.equal(simulateSeed(system, seed, { steps: parseSteps('drop:a/store@send.none.1') }).traceHash, simulateSeed(system, seed).traceHash)
 })
 
-t.test('a playground link replays the steps, and the playground describes each', async t => {
+t.test('a playground link replays event-triggered faults, and the playground describes each', async t => {
   const system = await loadSource(rounds)
   const steps = 'kill:a/one@saved.1:1ms,hold:a/one@send.note.2:9000ms'
   const run = simulateSeed(system, 3, { steps: parseSteps(steps) })

@@ -75,7 +75,7 @@ t.test('abstract states ignore absolute values and actor names, but not how the 
   t.end()
 })
 
-t.test('the search takes only steps that the faults allow, and each run replays from its steps', t => {
+t.test('the guided search injects only the allowed kinds of fault, and each run replays from its recorded faults', t => {
   const rows = [
     [['kill'], 'kill power'],
     [['kill --power', 'drift'], 'power'],
@@ -104,7 +104,7 @@ t.test('the search takes only steps that the faults allow, and each run replays 
 })
 
 t.test(
-  'a crash within a turn is found, shrunk to at most two steps, and reported identically on any number of cores',
+  'a bug that needs a crash in the middle of a handler is found, shrunk to at most two faults, and reported identically on any number of cores',
   { timeout },
   async t => {
     const file = writeSystemFile(announcer(false))

@@ -145,7 +145,7 @@ t.test(
   }
 )
 
-t.test('changes of facts are printed only with --show-changes', { timeout }, async t => {
+t.test('changes to published state are printed only with --show-changes', { timeout }, async t => {
   const file = systemFile('changes.js', '', "!(facts['a/counter'].count > 2)")
   const run = (...flags: string[]): string =>
     spawnSync(process.execPath, [command, 'run', file, '--for', '1m', ...flags], { encoding: 'utf8' }).stdout

@@ -20,7 +20,7 @@ t.test('a removed member may lead until it or a majority of the remaining voters
   t.notOk(removals.isBarredFromLeading('a', voters), 'a remaining member may still lead')
 })
 
-t.test('a member that has applied its own removal must not lead', async t => {
+t.test('the checker treats a member that applied its own removal as barred from leading', async t => {
   const removals = new RemovedMembers()
   removals.handleLogRecord(membershipLog('d', { kind: 'remove', member: 'd' }))
   t.ok(removals.isBarredFromLeading('d', ['a', 'b', 'c']))

@@ -61,7 +61,7 @@ t.test('shrinking removes everything that the failure does not need', async t =>
   }
 })
 
-t.test('a case is unchanged if no smaller version fails', async t => {
+t.test('shrinking leaves a failing simulation unchanged if no smaller version fails', async t => {
   const start: SimCase = { workload: 'kv', seed: 7, options: {} }
   const trial = trialOf(start, { strikes: [], forMs: 0, clients: 0, operations: 0 })
   const shrinker = shrink(start, trial, limits)
@@ -70,7 +70,7 @@ t.test('a case is unchanged if no smaller version fails', async t => {
   t.strictSame(next.value, { case: start, trial })
 })
 
-t.test('a case is formatted as a single command line', async t => {
+t.test('a workload, seed and options are formatted as one `kabuki sim` command line', async t => {
   const rows: [SimCase, string][] = [
     [{ workload: 'kv', seed: 7, options: {} }, 'kabuki sim --workload kv --seed 7'],
     [

@@ -153,7 +153,10 @@ class Run {
     }
   }
 
-  /** Processes the next batch of logged events. Returns the time of the last one, or undefined if there were none. */
+  /**
+   * Processes the next batch of logged events. Returns the time of the last one, 0 if only part of a line was read, or
+   * undefined at the end of the log.
+   */
   #processEvents(): number | undefined {
     const events = this.#eventLog.read()
     for (const item of events ?? []) {

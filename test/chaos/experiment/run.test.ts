@@ -116,7 +116,7 @@ t.test('a seed gives the same run with and without tracing', async t => {
   t.not((await runExperiment(text, { seed: 2 })).hash, first.hash)
 })
 
-t.test('each example states a question and an answer, and passes in test:long', async t => {
+t.test('each example experiment states a question and an answer, and passes in the simulator (run only by `test:long`)', async t => {
   const names = readdirSync(folder).filter(name => name.endsWith('.yaml'))
   t.equal(names.length, 10)
   for (const name of names) {

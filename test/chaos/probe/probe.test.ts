@@ -68,7 +68,7 @@ t.test('a probe warns if it could not keep its rate', async t => {
   t.match(stats.report().warnings[0], /^only 6 of 20 calls were started/)
 })
 
-t.test('the default client avoids nodes with faults, and warns if those nodes are running', async t => {
+t.test('by default a probe calls from a fault-free node, and warns when it skips a node that is faulty but still up', async t => {
   const nodes = (first: object) => ['a', 'b', 'c'].map(name => ({ name, isRunning: true, ...(name === 'a' && first) }))
   t.strictSame(chooseCallerNode(undefined, nodes({ isRunning: false }), []), { node: 'b', warnings: [] })
   t.match(chooseCallerNode(undefined, nodes({ isProxyDown: true }), []), { node: /^b$/, warnings: [/node: a/] })

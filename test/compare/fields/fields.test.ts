@@ -19,7 +19,7 @@ function incomplete(keyOf, stepOf, countOf): string[] {
   return [...seen].filter(([, { steps, count }]) => steps.size < count).map(([key]) => key)
 }
 
-t.test('three seeds cover every value, method and subresource', async t => {
+t.test('the API field tests generated from three seeds cover every kind of value, method and subresource', async t => {
   t.strictSame(
     trials
       .slice(0, 1000)
@@ -36,7 +36,7 @@ t.test('three seeds cover every value, method and subresource', async t => {
   for (const row of table) t.strictSame(incomplete(...row), [])
 })
 
-t.test('a trial shrinks to the steps and fields that it needs', async t => {
+t.test('a failing API field test shrinks to the steps and fields that reproduce the failure', async t => {
   const trial = { field: { path: ['spec', 'a'] }, sample: { spec: { a: 1, b: 1, c: 1 }, status: {} }, steps: [1, 2, 3, 4, 5, 6] }
   const { steps, sample } = await shrink(trial, async candidate => candidate.steps.includes(2) && candidate.sample.spec.c === 1)
   t.strictSame([steps, sample], [[2, 6], { spec: { a: 1, c: 1 } }])

@@ -171,7 +171,7 @@ t.test('concurrent pulls share one download, and images share common layers', { 
   t.strictSame([store.list().length, filesIn('blobs').length], [1, 2])
 })
 
-t.test("an aborted or killed pull leaves no image, and a dead thread's hold is released", { skip }, async t => {
+t.test('an aborted or killed pull leaves no image, and an image is no longer in use once the thread using it dies', { skip }, async t => {
   let onLayer: (() => void) | undefined
   const { host } = await mockRegistry(t, { 1: app }, ({ url }, response) => {
     if (url.includes(layer) && onLayer !== undefined) response.write('half', onLayer)

@@ -177,7 +177,7 @@ t.test('a simulated container exits with code 1 if it cannot create its bootstra
   })
 })
 
-t.test('stress reports the CPU and memory usage that its arguments request', async t => {
+t.test('the simulated `stress` image reports the CPU and memory usage that its arguments request', async t => {
   const rows: [image: string, command: string[] | undefined, args: string[], said: string][] = [
     ['polinux/stress', ['stress'], ['--vm', '1', '--vm-bytes', '150M', '--vm-hang', '1'], `uses 0 ${150 << 20}`],
     ['polinux/stress', undefined, ['-c', '2'], 'uses 2000 0'],

@@ -290,7 +290,7 @@ t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * tim
     t.strictSame(errors, [])
   })
 
-  await t.test('a user’s system opens at its failure, and can be rewound and given a different fault', async t => {
+  await t.test('a simulation of a user’s own actors opens at its failure, and can be rewound and given a different fault', async t => {
     const file = exampleFile('lock')
     const { failure, link } = await findFailingRun(file)
     const systemServer = await serveSite(await systemSite(file, link), 0)

@@ -152,23 +152,26 @@ t.test('machines can be partitioned, slowed down and healed', async t => {
   t.equal(history.actorAt('control-1/store', upUs)?.state, 'running')
 })
 
-t.test('a fault on a role waits for the election, is recorded before its effects, and expires in virtual time', async t => {
-  const { playground, history, records } = newPlayground()
-  t.hasStrict(awaitResult(playground, playground.perform({ action: 'kill', targets: ['store:leader'], forMs: 1_000 })), { ok: true })
-  playground.run(playground.nowUs + 0.9 * second)
-  const [leader] = leadersOf(records)
-  t.hasStrict(
-    records.find(({ what }) => what === 'deed'),
-    { text: `You kill ${leader}`, targets: [leader] }
-  )
-  t.equal(history.actorAt(leader, playground.nowUs)?.state, 'down')
-  playground.run(playground.nowUs + 0.3 * second)
-  t.equal(history.actorAt(leader, playground.nowUs)?.state, 'running')
+t.test(
+  'a fault on `store:leader` waits for the election and expires in virtual time, and a fault is recorded before its effects',
+  async t => {
+    const { playground, history, records } = newPlayground()
+    t.hasStrict(awaitResult(playground, playground.perform({ action: 'kill', targets: ['store:leader'], forMs: 1_000 })), { ok: true })
+    playground.run(playground.nowUs + 0.9 * second)
+    const [leader] = leadersOf(records)
+    t.hasStrict(
+      records.find(({ what }) => what === 'deed'),
+      { text: `You kill ${leader}`, targets: [leader] }
+    )
+    t.equal(history.actorAt(leader, playground.nowUs)?.state, 'down')
+    playground.run(playground.nowUs + 0.3 * second)
+    t.equal(history.actorAt(leader, playground.nowUs)?.state, 'running')
 
-  const from = records.length
-  playground.perform({ action: 'pause', targets: ['scheduler'] })
-  t.hasStrict(records.slice(from), [{ what: 'deed' }, { what: 'actor', state: 'paused' }])
-})
+    const from = records.length
+    playground.perform({ action: 'pause', targets: ['scheduler'] })
+    t.hasStrict(records.slice(from), [{ what: 'deed' }, { what: 'actor', state: 'paused' }])
+  }
+)
 
 t.test('an invalid action is rejected and not recorded', async t => {
   const { playground, records } = newPlayground()

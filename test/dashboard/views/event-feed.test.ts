@@ -254,13 +254,13 @@ const cases = {
 
 for (const [name, [records, expected]] of Object.entries(cases)) t.test(name, async t => t.strictSame(storyOf(records), expected))
 
-t.test('truncating the story removes the later sentences', async t => {
+t.test('truncating the event feed at a given time removes later entries', async t => {
   const [records] = cases['the leader loses its power']
   t.strictSame(storyOf(records, 500), startupSentences)
   t.equal(storyOf(records, 7000).at(-1), "c's store becomes leader in term 2 · 6 ms after its predecessor died")
 })
 
-t.test('the story of a simulated cluster reports an election, a Deployment and a lost node in order', async t => {
+t.test('the event feed of a simulated cluster reports an election, a Deployment and a lost node in order', async t => {
   const history = new ClusterHistory()
   const story = new Story(history)
   const record = traceRecord => {
@@ -301,7 +301,7 @@ t.test('the story of a simulated cluster reports an election, a Deployment and a
   t.ok(texts.length < 40, 'the story has fewer than 40 sentences')
 })
 
-t.test('the story does not report recovery while a problem remains', async t => {
+t.test('the event feed does not report recovery while a problem remains', async t => {
   const history = new ClusterHistory()
   const story = new Story(history)
   const record = traceRecord => {

@@ -49,7 +49,7 @@ const reportLines = (impact: FaultImpact, activeFaults: string[] = []): string[]
   ...verdictLines(impact, activeFaults)
 ]
 
-t.test('all four milestones are reported when a leader is killed and restarts', async t => {
+t.test('the impact report for a killed leader gives the time to detection, a new leader, the first write and recovery', async t => {
   const impact = impactOf([...election, writeResponse(faultUs + ms / 2), writeResponse(faultUs + 9 * ms), restart])
   t.strictSame(reportLines(impact), [
     'noticed after 2 ms',
@@ -60,7 +60,7 @@ t.test('all four milestones are reported when a leader is killed and restarts', 
   t.ok(isSettled(impact))
 })
 
-t.test('the report names each milestone that was not reached', async t => {
+t.test('the impact report says when a fault was followed by no detection, new leader, successful write or recovery', async t => {
   const impact = impactOf(election.slice(0, 1), null, kill, rejected)
   t.strictSame(reportLines(impact, ['kill-1']), [
     'not noticed: there was no election, and no node or workload was marked',
@@ -79,7 +79,7 @@ t.test('recovery is dated after both the last problem and the end of the fault',
   t.equal(impactOf([], null).recoveredUs, undefined)
 })
 
-t.test('existing problems delay recovery after a heal, but not after a fault', async t => {
+t.test('problems that already existed count against recovery in the report for `heal`, but not in the report for a fault', async t => {
   const records = [web(9, 0), ...election, restart]
   const lines = ['recovered after 300 ms', 'problems that began before the fault:', '  StatefulSet web: 0 of 1 ready']
   t.strictSame(verdictLines(impactOf(records), []), lines)

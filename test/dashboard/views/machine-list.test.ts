@@ -135,7 +135,7 @@ t.test('when two actors claim leadership, the holder of the lease is the leader'
   )
 })
 
-t.test('each change of the cut links is described in a sentence', async t => {
+t.test('each change in which machines can reach each other gets a readable description', async t => {
   const machines = ['a', 'b', 'c', 'd']
   const partition = (group, others) => group.flatMap(item => others.flatMap(other => [`${item}>${other}`, `${other}>${item}`]))
   const cases = [

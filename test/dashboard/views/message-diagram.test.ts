@@ -108,7 +108,7 @@ t.test('a lane shows the states of its actor within the visible time span', asyn
   t.strictSame(phasesBetween(0, 50), [], 'an actor has no state before it starts')
 })
 
-t.test('only the gaps that overlap the time span are returned', async t => {
+t.test('periods of unrecorded messages are returned only if they overlap the time span', async t => {
   const gaps = [100, 300, 500].map(atUs => ({ what: 'gap', atUs, sinceUs: atUs - 50, messages: 9 }))
   const ends = (fromUs, toUs) => gapsIn(gaps, { fromUs, toUs }).map(({ atUs }) => atUs)
   t.strictSame(ends(0, 1000), [100, 300, 500])

@@ -56,7 +56,7 @@ t.test('the explanation names the winning node and its margin, or says that a ti
   t.end()
 })
 
-t.test('the explanation covers pods that were not placed by scoring', t => {
+t.test('the dashboard explains the scheduling of pods that are pending or were placed without scoring', t => {
   const big = pod('big', { requests: { cpu: '3' } })
   const huge = pod('huge', { requests: { cpu: '64' } })
   const table: readonly (readonly [string, readonly Pod[], string, RegExp])[] = [

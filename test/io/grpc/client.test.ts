@@ -208,7 +208,7 @@ t.test('a stream is bidirectional, and ends when the server finishes it or its o
   await until('the stream is cancelled when its owner exits', () => received.filter(event => event === 'cancelled').length === 3)
 })
 
-t.test('an owner that does not read blocks the server, and later receives all messages in order', async t => {
+t.test('a client that does not read its stream blocks the server, and later receives all messages in order', async t => {
   const testServer = await serve(insecure)
   const { harness, items, ends, tell } = await startPort()
   await harness.askOrThrow('connect', { endpoints: [testServer.url] })

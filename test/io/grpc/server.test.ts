@@ -225,7 +225,7 @@ t.test('a stream is reported as stalled when its client stops reading, and as dr
   harness.kill()
 })
 
-t.test('deliver replies once the client has received the response, has disconnected, or has timed out', async t => {
+t.test('`deliver` replies once the client has received the response, has disconnected, or has timed out', async t => {
   const { harness, calls, port } = await startServer()
   const session = connectHttp2(`http://localhost:${port}`)
   const long = 600_000

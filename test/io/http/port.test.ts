@@ -396,7 +396,7 @@ t.test('the HTTP port serves HTTP/1.1 and HTTP/2 over TLS', async t => {
     t.equal(state.closed.length, 51, 'a completed request is not reported as closed')
   })
 
-  await t.test('respond replies only once the client has read a large response', async t => {
+  await t.test('`respond` replies only once the client has read a large response', async t => {
     const slow = connect(`https://127.0.0.1:${port}`, { ...admin, settings: { initialWindowSize: 65_535 } })
     const stream = slow.request({ ':path': '/large' })
     await new Promise(resolve => stream.on('response', resolve))

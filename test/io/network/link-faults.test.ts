@@ -48,7 +48,7 @@ function countBytes(socket: net.Socket): () => number {
   return () => bytes
 }
 
-t.test('a one-way cut stalls an open connection until it heals, and a new connection times out', async t => {
+t.test('a one-way `cut` fault stalls an open connection until the fault ends, and a new connection times out', async t => {
   const server = net.createServer()
   const { to, port, set, connect } = await setUpLink(t, server)
   const [[serverSocket], clientSocket] = (await Promise.all([once(server, 'connection'), connect()])) as [[net.Socket], net.Socket]
@@ -114,7 +114,7 @@ t.test('datagrams are lost or duplicated only in the direction that has the faul
   t.equal(await getsResponse(limitMs), true)
 })
 
-t.test('a connection waits for a partition to heal, and fails if a cut remains', async t => {
+t.test('a connection attempt waits while packets are silently dropped, and fails with EHOSTUNREACH once they are rejected', async t => {
   const { set, connect } = await setUpLink(
     t,
     net.createServer(socket => socket.resume())

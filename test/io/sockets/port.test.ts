@@ -308,7 +308,7 @@ t.test('UDP datagrams are proxied in one session per client', { skip: skipOneAdd
   t.hasStrict(await port.ask('exchange', silent), { ok: false })
 })
 
-t.test('fetch and dial return a result or the system error code', async t => {
+t.test('`fetch` and `dial` return a result or the system error code', async t => {
   const seen: unknown[] = []
   const server = http.createServer((request, response) => {
     seen.push([request.method, request.url, request.headers.host, request.socket.remoteAddress])

@@ -40,7 +40,7 @@ t.test('planClusterDns plans the expected writes for each state of the Service a
   }
 })
 
-t.test('a DNS server is ready only while its process has a lease', async t => {
+t.test('the endpoint of a built-in DNS server is marked not ready when its process has no lease', async t => {
   t.strictSame(planDnsReadiness([builtInSlice], [server.advertised]), [])
   t.hasStrict(planDnsReadiness([builtInSlice], ['192.0.2.2'])[0]?.[2], { endpoints: [{ conditions: { ready: false } }] })
 })

@@ -85,7 +85,7 @@ t.test("a kubelet's serving certificate is approved only for its own name and ad
     t.match(Object.values(reviewServingCsr(request(hosts, options), cluster)).join(' '), verdict, title)
 })
 
-t.test('only a request from the API’s address gets a certificate for that address', async t => {
+t.test("a kubelet's CSR for the API server's address is approved only if it was sent from that address", async t => {
   const verdictOf = (address: string, source?: string): string => {
     const csr = { ...request([ip(address)], {}), metadata: { annotations: { 'kabuki.dev/requested-from': address } } }
     recordCsrSourceAddress(csr, source)

@@ -42,7 +42,7 @@ const waitUntilHeld = (count: number): Promise<void> => until(`${count} held`, (
 const create = (name: string) => requestOverHttps(cluster, { path, body: { metadata: { name } } })
 const store = (name: string) => cluster.post(path, { metadata: { name } })
 const isStored = async (name: string): Promise<boolean> => (await cluster.get(`${path}/${name}`)).status === 200
-/** Closes the watches. The extra requests give their callers a turn, in which they notify the server. */
+/** Closes the watches, then sends a request from each client actor, because an actor reports a closed watch only when it next runs. */
 async function close(...watches: TestWatch[]): Promise<void> {
   for (const each of watches) each.close()
   for (const from of [component, 'root/test']) await cluster.get('/version', from)
@@ -72,7 +72,7 @@ t.test("an injected failure returns upstream's Status and stores nothing", async
   await until('the watch is rejected', () => watch.rejection?.status === 429)
 })
 
-t.test('a rule matches only requests that satisfy all its conditions', async t => {
+t.test('a fault rule matches only requests that satisfy all its conditions', async t => {
   const deployment = '/apis/apps/v1/namespaces/shop/deployments/web'
   const table: readonly [Omit<ApiRule, 'id' | 'effect'>, string, boolean][] = [
     [{}, path, true],
@@ -127,7 +127,7 @@ t.test('a rule matches only requests that satisfy all its conditions', async t =
   t.strictSame(counter.counts, { [ruleId]: { hits: 0, held: 0 } })
 })
 
-t.test('nth, times and share count requests across all servers', async t => {
+t.test('the fault options `nth`, `times` and `share` select which requests fail, counting across all API servers', async t => {
   const statuses = async (...rules: Omit<ApiRule, 'id'>[]): Promise<string> => {
     await enforce(...rules)
     let all = ''
@@ -216,7 +216,7 @@ t.test('a delayed request succeeds after the delay', async t => {
 
 const namesOf = ({ items }: { items: { metadata: { name: string } }[] }): string[] => items.map(({ metadata }) => metadata.name)
 
-t.test('a stale list is the snapshot of an older revision', async t => {
+t.test('the `stale` fault serves a list with resourceVersion=0 from an older revision', async t => {
   await store('stale-gone')
   await store('stale-changed')
   const before = (await requestOverHttps(cluster, { path })).body
@@ -245,7 +245,7 @@ async function watchFromNow(from = component, extra = ''): Promise<TestWatch> {
   return watch
 }
 
-t.test('a held watch delivers all its events after release', async t => {
+t.test('the `hold` fault withholds watch events, and `release` delivers all of them', async t => {
   const [early, unaffected] = [await watchFromNow(), await watchFromNow('root/test')]
   await enforce({ resource: 'configmaps', effect: { is: 'watch', how: 'hold' } })
   const later = await watchFromNow()
@@ -260,7 +260,7 @@ t.test('a held watch delivers all its events after release', async t => {
   await close(early, later, unaffected)
 })
 
-t.test('a watch is held until the last rule that holds it ends', async t => {
+t.test('with overlapping `hold` faults, watch events are withheld until the last fault ends', async t => {
   const watch = await watchFromNow()
   const [short, long] = ['short', 'long'].map(id => ({ id, effect: { is: 'watch', how: 'hold' } }))
   const apiservers = ['control-0/apiserver']
@@ -277,7 +277,7 @@ t.test('a watch is held until the last rule that holds it ends', async t => {
   await close(watch)
 })
 
-t.test('a rule that makes a request wait does not hide it from later rules', async t => {
+t.test('a request that one fault rule delays is still subject to later rules', async t => {
   for (const changes of [false, true]) {
     await enforce({ user: admin, changes, effect: { is: 'wait', at: 'before', delayMs: 1 } }, { user: admin, changes, effect: fail(500) })
     t.equal((await create('hidden')).status, 500)
@@ -289,7 +289,7 @@ t.test('a rule that makes a request wait does not hide it from later rules', asy
   }
 })
 
-t.test('a held watch that exceeds its buffer delivers the buffered events and then ends', async t => {
+t.test('a watch that overflows its buffer during a `hold` fault delivers the buffered events and then ends', async t => {
   const watch = await watchFromNow()
   await enforce({ effect: { is: 'watch', how: 'hold' } })
   await waitUntilHeld(1)
@@ -313,7 +313,7 @@ t.test('a delayed watch delivers its events in order before it ends', async t =>
   t.strictSame([watch.types, watch.ended], [['ADDED late-1', 'BOOKMARK'], 'end'])
 })
 
-t.test('a silenced watch delivers nothing, and ends when the fault is healed', async t => {
+t.test('a watch delivers nothing during a `silence` fault, and ends when the fault is removed', async t => {
   const [watch, leaving] = [await watchFromNow(), await watchFromNow()]
   await enforce({ effect: { is: 'watch', how: 'silence' } })
   await waitUntilHeld(2)
@@ -325,7 +325,7 @@ t.test('a silenced watch delivers nothing, and ends when the fault is healed', a
   t.strictSame([watch.types, watch.ended], [[], 'end'])
 })
 
-t.test('a watch gap ends with 410, and the rule counts the watches that missed events', async t => {
+t.test('the `gap` fault counts the watches that missed events, and ends them with 410 when it is removed', async t => {
   const [watch, unchanged] = [
     await watchFromNow(),
     await watchFromNow(component, '&fieldSelector=metadata.name=none&allowWatchBookmarks=true')
@@ -341,7 +341,7 @@ t.test('a watch gap ends with 410, and the rule counts the watches that missed e
   t.strictSame([watch.events.map(({ type, object }) => [type, object.code]), watch.ended], [[['ERROR', 410]], 'end'])
 })
 
-t.test('only watches from before a revision expire', async t => {
+t.test('the `expire` fault sends 410 only to watches that start before the given revision', async t => {
   const old = await watchFromNow()
   const before = Number((await store('compacted')).body.metadata.resourceVersion)
   await enforce({ effect: { is: 'watch', how: 'expire', before } })

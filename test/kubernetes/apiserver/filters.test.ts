@@ -51,7 +51,7 @@ for (const [by, user, post] of [
       t.equal((await cluster.get(`${path}/${name}`)).status, hook === 'after' ? 200 : 404)
     })
 
-t.test('a filter can see and reject watch, log and exec requests', async t => {
+t.test('a request filter in the API server can see and reject watch, log and exec requests', async t => {
   ;[failingHook, hookCalls.length] = ['before', 0]
   const watch = cluster.watch(`${path}?watch=true&fieldSelector=metadata.name=a`)
   await cluster.until('the watch is rejected', () => watch.rejection !== undefined)

@@ -109,7 +109,7 @@ t.test('a priority level dispatches queued requests fairly', async t => {
     t.strictSame(level.release(all[2] as SeatRequest), [])
     t.ok(level.isIdle)
   })
-  t.test('a wide request waits for all its seats and is not overtaken', async t => {
+  t.test('a request that needs several seats waits for all of them, and smaller requests do not overtake it', async t => {
     const level = new QueueSet(clock, 4, { queues: 1, handSize: 1, queueLengthLimit: 9 })
     const [first, wide, last] = [newRequest('a', 2), newRequest('a', 4), newRequest('a')]
     for (const item of [first, wide, last]) level.admit(item)

@@ -67,7 +67,7 @@ class Servers {
   }
 }
 
-t.test('the Service kubernetes lists exactly the live servers', async t => {
+t.test('the endpoints of the `kubernetes` Service are exactly the live API servers', async t => {
   const servers = new Servers()
   const { world } = servers
   const version = (): string => servers.request(0, 'GET', '/api/v1/namespaces/default/endpoints/kubernetes').body.metadata.resourceVersion
@@ -98,7 +98,7 @@ t.test('the Service kubernetes lists exactly the live servers', async t => {
   t.equal(servers.endpoints(), '1,2 at 6443')
 })
 
-t.test("if servers use different ports, only those on the oldest server's port are listed", async t => {
+t.test('if API servers use different ports, the `kubernetes` Service lists only those on the port of the oldest one', async t => {
   const servers = new Servers([7001, 7002, 7001])
   t.equal(servers.endpoints(), '1,3 at 7001')
   injectChange(servers.world, { fault: 'crashMachine', machine: 'm0', power: true })

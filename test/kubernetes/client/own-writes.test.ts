@@ -43,7 +43,7 @@ const creation: WriteAction = client => client.create(configMaps, { metadata: { 
 const deletion: WriteAction = (client, { metadata }) => client.delete(configMaps, metadata)
 const withFinalizer = { finalizers: ['example.com/held'] }
 
-t.test('a write counts as seen once the informer has received it', async t => {
+t.test("a client's own write counts as seen once its informer has received it", async t => {
   const table: [what: string, metadata: object, WriteAction][] = [
     ['a creation', {}, creation],
     ['an update', {}, (client, existing) => client.update(configMaps, { ...existing, data: { a: 'b' } })],

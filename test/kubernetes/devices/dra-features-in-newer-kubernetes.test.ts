@@ -85,33 +85,36 @@ t.test('a DeviceTaintRule previews its evictions with effect None and performs t
   t.equal(results('three')[0].device, 'a')
 })
 
-t.test('partitions share counters across nodes, once their pool is complete', async t => {
-  const { slice, use, get, advance } = start()
-  const partition = (name: string, nodeName: string, value: string) => ({
-    name,
-    nodeName,
-    consumesCounters: [{ counterSet: 'card', counters: { memory: { value } } }]
-  })
-  slice(
-    's',
-    {
-      perDeviceNodeSelection: true,
-      devices: [partition('a', 'worker-1', '4'), partition('whole', 'worker-1', '8'), partition('b', 'worker-2', '4')]
-    },
-    2
-  )
-  t.equal(use('one'), '')
-  slice('counters', { perDeviceNodeSelection: true, sharedCounters: [{ name: 'card', counters: { memory: { value: '8' } } }] }, 2)
-  advance()
-  const second = use('two')
-  t.strictSame(
-    ['one', 'two'].map(name => get('pods', name).spec.nodeName),
-    second === 'b' ? ['worker-1', 'worker-2'] : ['worker-2', 'worker-1']
-  )
-  t.equal(use('three'), '')
-})
+t.test(
+  'partitions of a device share counters across nodes, and are allocated only once all ResourceSlices of their pool exist',
+  async t => {
+    const { slice, use, get, advance } = start()
+    const partition = (name: string, nodeName: string, value: string) => ({
+      name,
+      nodeName,
+      consumesCounters: [{ counterSet: 'card', counters: { memory: { value } } }]
+    })
+    slice(
+      's',
+      {
+        perDeviceNodeSelection: true,
+        devices: [partition('a', 'worker-1', '4'), partition('whole', 'worker-1', '8'), partition('b', 'worker-2', '4')]
+      },
+      2
+    )
+    t.equal(use('one'), '')
+    slice('counters', { perDeviceNodeSelection: true, sharedCounters: [{ name: 'card', counters: { memory: { value: '8' } } }] }, 2)
+    advance()
+    const second = use('two')
+    t.strictSame(
+      ['one', 'two'].map(name => get('pods', name).spec.nodeName),
+      second === 'b' ? ['worker-1', 'worker-2'] : ['worker-2', 'worker-1']
+    )
+    t.equal(use('three'), '')
+  }
+)
 
-t.test('capacity is rounded up and shared until it is used up', async t => {
+t.test('claims share a device until its capacity is used up, and their requests are rounded up by its requestPolicy', async t => {
   const { slice, use, results } = start()
   const capacity = { memory: { value: '8Gi', requestPolicy: { default: '2Gi', validRange: { min: '2Gi', step: '2Gi' } } } }
   slice('s', {
@@ -128,7 +131,7 @@ t.test('capacity is rounded up and shared until it is used up', async t => {
   t.equal(use('e', { exactly: gpu({ count: 2 }) }, { constraints: [{ distinctAttribute: `${driver}/bus` }] }), 'd1,d2')
 })
 
-t.test('a pod is nominated while its device gets ready, and starts over if that fails', async t => {
+t.test('a pod has only a nominated node until its device is ready, and its claim is allocated again if the device fails', async t => {
   const { slice, use, get, patch, advance } = start()
   slice('s', {
     allNodes: true,

@@ -91,7 +91,7 @@ const componentCases: [what: string, changed: ComponentState[], cuts: string[], 
   ]
 ]
 
-t.test('problems of components and network links are reported', async t => {
+t.test('`problemsOf` reports unhealthy components and network links', async t => {
   for (const [title, changed, cuts, expected] of componentCases) {
     const components = [...new Map([...healthy, ...changed].map(one => [one.address, one])).values()]
     t.strictSame(
@@ -152,7 +152,7 @@ const objectCases: [what: string, objects: TracedObject[], says: string[]][] = [
   ['a cordoned node is not reported', [{ ...node, spec: { unschedulable: true } }], []]
 ]
 
-t.test('problems of nodes, pods and workloads are reported', async t => {
+t.test('`problemsOf` reports unhealthy nodes, pods and workloads', async t => {
   for (const [title, all, expected] of objectCases) {
     const objects = all.map(one => ({ key: `${one.kind}/${one.metadata.name}`, object: one, atUs: 0 }))
     t.strictSame(

@@ -18,12 +18,15 @@ t.test('a Kubernetes version is parsed from its common spellings', async t => {
   for (const text of ['', '36', '1.3', '1.360', '2.36', '1,36', null]) t.throws(() => parseVersion(text), /choose 1\.34, /)
 })
 
-t.test('a gate is on from the version that turns it on, and stays on when it is removed', async t => {
-  const versionsWith = gate => kubernetesVersions.filter(kubernetesVersion => gatesOf({ kubernetesVersion }).has(gate))
-  t.equal(versionsWith('ImageVolume')[0], '1.35')
-  t.equal(versionsWith('MaxUnavailableStatefulSet')[0], '1.37')
-  t.strictSame(versionsWith('AuthorizeNodeWithSelectors'), kubernetesVersions)
-})
+t.test(
+  'a feature gate is enabled from the Kubernetes version that turns it on, and its feature stays on after the gate is removed',
+  async t => {
+    const versionsWith = gate => kubernetesVersions.filter(kubernetesVersion => gatesOf({ kubernetesVersion }).has(gate))
+    t.equal(versionsWith('ImageVolume')[0], '1.35')
+    t.equal(versionsWith('MaxUnavailableStatefulSet')[0], '1.37')
+    t.strictSame(versionsWith('AuthorizeNodeWithSelectors'), kubernetesVersions)
+  }
+)
 
 t.test('setting a feature gate is accepted or rejected according to the Kubernetes version', async t => {
   const table = [
@@ -46,7 +49,7 @@ t.test('data from a Kubernetes version that this kabuki does not support is reje
   t.match(upgradeError('1.99', '1.99'), /install a newer kabuki/)
 })
 
-t.test('the manual names every gate that can be switched', async t => {
+t.test('docs/reference/versions.md lists every feature gate that users can set', async t => {
   const page = readFileSync('docs/reference/versions.md', 'utf8')
   t.strictSame(
     switchableGateNames.filter(name => !page.includes(`\`${name}\``)),

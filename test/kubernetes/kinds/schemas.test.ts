@@ -128,7 +128,7 @@ t.test('managed fields follow the generated Pod schema', async t => {
   })
 })
 
-t.test('a field that Go always writes gets an owner once it has a value', async t => {
+t.test('a field without `omitempty` in Go appears in managedFields once it has a value', async t => {
   const role = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role', metadata: { name: 'x' }, rules: [{ verbs: ['get'] }] }
   const manager = { manager: 'kubectl', apiVersion: role.apiVersion, time: '2025-01-01T00:00:00Z' }
   const [entry] = updateManagedFields(role, undefined, manager, { schemas, schemaName: roleKind.schemaName })

@@ -152,7 +152,7 @@ t.test('a force-deleted pod holds its devices until they are unprepared', async 
   cluster.until('the next pod runs', () => cluster.pod('next')?.status?.phase === 'Running')
 })
 
-t.test('a plugin of an unknown type is rejected once', async t => {
+t.test('the kubelet rejects a plugin of an unknown type and does not retry its registration', async t => {
   const fake = new FakeDraDriver()
   fake.type = 'OtherPlugin'
   const cluster = clusterWith(fake)

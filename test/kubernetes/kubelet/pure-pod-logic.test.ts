@@ -92,7 +92,7 @@ const restarts = (operator: string): Partial<PodSpec> => ({
   containers: [{ name: 'app', restartPolicy: 'Never', restartPolicyRules: [{ action: 'Restart', exitCodes: { operator, values: [1] } }] }]
 })
 
-t.test("a pod's plan starts and stops the right containers for each state", async t => {
+t.test('the kubelet chooses the right containers to start and stop for each state of a pod', async t => {
   const init: Partial<PodSpec> = { initContainers: [{ name: 'a' }, { name: 'side', restartPolicy: 'Always' }, { name: 'b' }] }
   const deleted = { termination: { cause: 'deleted' as const } }
   const cases: [

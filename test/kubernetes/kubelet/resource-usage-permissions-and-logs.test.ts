@@ -17,7 +17,7 @@ const podWith = (annotations: Record<string, string>, requests?: Record<string, 
   }) as unknown as Pod
 const noWork: ObservedUsage = { cpuCores: 0, memoryBytes: 0 }
 
-t.test('container usage comes from annotations, or from requests plus observed work', async t => {
+t.test("a container's reported resource usage comes from annotations, or from a fraction of its requests plus measured usage", async t => {
   const cpu = (pod: Pod, container = 0, work = noWork): number => usageOf(pod, pod.spec.containers[container] as never, work).cpuCores
   t.equal(cpu(podWith({ 'kabuki.dev/cpu-usage': '250m' })), 0.25)
   t.equal(cpu(podWith({ 'kabuki.dev/cpu-usage': '250m, proxy=10m' }), 1), 0.01, 'an annotation can set usage per container')

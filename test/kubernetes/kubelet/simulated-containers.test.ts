@@ -94,7 +94,7 @@ t.test('a deleted pod is stopped gracefully and its object is then removed', asy
   )
 })
 
-t.test('a scripted exit makes a pod succeed, fail or restart according to its restart policy', async t => {
+t.test('the `kabuki.dev/exit-code` annotation makes a pod succeed, fail or restart according to its restart policy', async t => {
   const cluster = simulated()
   const annotated = (seconds: number, code: number) => ({
     annotations: { 'kabuki.dev/run-seconds': String(seconds), 'kabuki.dev/exit-code': String(code) }

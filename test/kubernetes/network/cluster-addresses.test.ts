@@ -78,7 +78,7 @@ t.test('a host and a port can be joined and split again', async t => {
   ])
 })
 
-t.test('when pods and Services are routed, only load balancers stay on loopback', async t => {
+t.test('when pods and Services have routable IP ranges, only load balancers keep loopback addresses', async t => {
   const rangesOf = (routed: object, serviceCidrs = '') =>
     clusterRanges({ ...config, routed }, serviceCidrs, ['worker-1']).map(({ range }) => range)
   const [nets, others] = [

@@ -13,7 +13,7 @@ import {
   validateAdvertisedAddress
 } from '../../../lib/kubernetes/network/index.js'
 
-t.test('the address ranges of members, nodes and Services never overlap', async t => {
+t.test("the address ranges of the cluster's machines, nodes and Services never overlap", async t => {
   const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
   const owners = [
     ['10.96.0.0/16'],

@@ -37,7 +37,7 @@ t.test('JsonWriter matches writeJson for random values', async () => {
   )
 })
 
-t.test('returned bytes are not changed by later writes', async t => {
+t.test('the bytes that JsonWriter returns are not changed by later writes', async t => {
   const first = write('first')
   write('other')
   t.equal(Buffer.from(first).toString(), '{"a":"first","b":1}')

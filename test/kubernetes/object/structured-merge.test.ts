@@ -69,7 +69,7 @@ const config = (spec?: Config, labels?: Config): Config => ({
   ...(spec === undefined ? {} : { spec })
 })
 
-t.test('a merged list keeps the applied order and the positions of live-only items', async t => {
+t.test('a merged list follows the applied order, and keeps live-only items in their relative order', async t => {
   const table: readonly [live: string, stated: string, merged: string][] = [
     ['', 'ba', 'ba'],
     ['ab', '', 'ab'],

@@ -19,7 +19,7 @@ function isValid(template: object): boolean {
   return kind.validate(object).length === 0
 }
 
-t.test('two valid templates are equal if and only if they are equal by the schema', async t => {
+t.test('`templatesEqual` agrees with a schema-based comparison on valid templates', async t => {
   const mismatches: string[] = []
   const counts = { true: 0, false: 0 }
   for (const { path, schema } of fieldsOf({ ref })) {

@@ -256,7 +256,7 @@ t.test("connections to a Service reach its pods and keep the client's address", 
   )
 })
 
-t.test('the fabric balances API connections across several API servers', { skip }, async t => {
+t.test('connections to the API port are balanced across API servers, skipping one that refuses them', { skip }, async t => {
   const harness = await PortHarness.start('sockets', loadSockets, {}, 'root/test')
   const firstBackend = await backend(`${podPrefix}.0.10`)
   const secondBackend = await backend(`${podPrefix}.0.11`, firstBackend.at)

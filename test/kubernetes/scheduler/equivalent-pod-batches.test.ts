@@ -43,7 +43,7 @@ function copyOf(cluster: Cluster): Cluster {
   return copy
 }
 
-t.test('cached batch results equal those of a fresh cluster', async t => {
+t.test('scheduling results that are cached for equivalent pods equal those computed from scratch', async t => {
   const differences: string[] = []
   for (let seed = 1; seed <= 10; seed++) {
     const random = seededRandom(seed)

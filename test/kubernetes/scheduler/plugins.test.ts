@@ -530,7 +530,7 @@ t.test('each plugin requeues a pod only for events that may help it', async t =>
   }
 })
 
-t.test('a pod that restarts all its containers needs a node that declares it', async t => {
+t.test('a pod with a RestartAllContainers rule fits only nodes that declare that feature', async t => {
   const capable = node('able')
   const cluster = clusterOf([
     node('old'),

@@ -56,7 +56,7 @@ t.test('the same seed gives the same run', async t => {
   t.equal(hashes.size, seeds.length, 'different seeds give different runs')
 })
 
-t.test('under random faults, acknowledged writes are kept, rejected writes are not, and all ledgers recover', async t => {
+t.test('under random faults, acknowledged writes are kept, rejected writes are not, and all storage actors recover', async t => {
   let acknowledged = 0
   let recoveries = 0
   const faults = new Set<string>()
@@ -169,7 +169,7 @@ t.test('a crash behind a partition is reported when the partition heals, or afte
   }
 })
 
-t.test('a one-way cut drops messages in that direction, but only delays supervision signals', async t => {
+t.test('a one-way partition drops messages in that direction, but only delays a signal to stop an actor', async t => {
   const world = new World({ seed: 4, ports: storePorts })
   world.start('m1/a', puppet)
   world.start('m2/b', puppet)
@@ -192,7 +192,7 @@ t.test('a one-way cut drops messages in that direction, but only delays supervis
   t.throws(() => injectChange(world, { fault: 'crashMachine', machine: 'root', power: false }), /exempt/)
 })
 
-t.test('the lose, duplicate and reorder faults each have their intended effect', async t => {
+t.test('the `lose`, `duplicate` and `reorder` faults each have their intended effect on messages', async t => {
   const count = 2000
   for (const fault of ['lose', 'duplicate', 'reorder'] as const) {
     const world = new World({ seed: 6, ports: storePorts })

@@ -29,7 +29,7 @@ t.test('repeated data compresses well, and random data barely grows', async t =>
   t.equal(Buffer.compare(lzDecompress(lzCompress(twice)), twice), 0)
 })
 
-t.test('any value round-trips through packing, including one that is already packed', async t => {
+t.test('any value round-trips through compression with `packValue`, including one that is already compressed', async t => {
   const text = Buffer.from('again and again, '.repeat(10_000))
   const compressed = packValue(text)
   t.ok(compressed.length * 100 < text.length)

@@ -23,7 +23,7 @@ t.test('a busy thread batches its messages for a limited time, and stops batchin
   }
 })
 
-t.test('a link posts 16 envelopes at a time, and 128 while its thread is behind', async t => {
+t.test('messages to another thread are posted in batches of 16, or 128 while the sending thread is behind', async t => {
   for (const isBehind of [false, true]) {
     const ignore = (): void => undefined
     const side = { port: new MessageChannel().port1, state: new SharedArrayBuffer(linkStateBytes), side: 0 } as const

@@ -57,7 +57,7 @@ t.test('large responses are built only while the bytes in flight are below the l
   t.equal(take().length, 32, 'the five requests no longer occupy slots')
 })
 
-t.test('a request is limited if its response can contain any number of keys', async t => {
+t.test('a request counts as a large read if its response can contain many keys', async t => {
   const get = { key: 'a', rangeEnd: '' }
   const range = { key: 'a', rangeEnd: 'b' }
   const txn = (success: readonly object[], failure: readonly object[] = []) => ({ compare: [], success, failure })

@@ -64,7 +64,7 @@ t.test('a store at its quota rejects writes from kabuki’s actors that would gr
   )
 })
 
-t.test('a packed value counts with its unpacked size, both for the quota and for the page size of a range', async t => {
+t.test('a compressed value counts with its uncompressed size, both for the quota and for the page size of a range', async t => {
   const harness = startSingleMember(undefined, { quotaBytes: 250_000 })
   const value = packValue(new Uint8Array(100_000))
   const outcomes = ['a', 'b', 'c', 'd'].map(key => write(harness, { type: 'put', key, value }, { packed: true }))

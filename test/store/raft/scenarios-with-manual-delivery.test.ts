@@ -180,7 +180,7 @@ t.test('appends are sent before the save, votes and acknowledgements after it, a
   t.equal(commitOf(cluster, 'a'), 1)
 })
 
-t.test('each Ready must be saved exactly once before the next is taken', async t => {
+t.test('each `ready()` call must be followed by exactly one `saved()` call before the next', async t => {
   const raft = new Raft({ id: 'a', membership: initialMembership(['a']), random: () => 0 })
   raft.campaign()
   raft.ready()

@@ -162,7 +162,7 @@ t.test('content negotiation selects the most preferred format that is supported'
   }
 })
 
-t.test('a decoded entry equals the stored object, with its revision as resourceVersion', async () => {
+t.test('a decoded watch cache entry equals the stored object, with its revision as resourceVersion', async () => {
   const format = new EntryFormat(configMapKind)
   const object = fc.record({
     apiVersion: fc.constant('v1'),
@@ -194,7 +194,7 @@ t.test('a decoded entry equals the stored object, with its revision as resourceV
   )
 })
 
-t.test('a large repetitive entry is compressed in memory and decodes to the same object', async t => {
+t.test('a large repetitive watch cache entry is compressed in memory and decodes to the same object', async t => {
   const format = new EntryFormat(configMapKind)
   const data = Object.fromEntries(Array.from({ length: 3000 }, (_, n) => [`key-${n}`, 'the same text again and again']))
   const annotations = { braces: '}{"\\', long: 'text'.repeat(10_000) }
@@ -218,7 +218,7 @@ t.test('a large repetitive entry is compressed in memory and decodes to the same
   )
 })
 
-t.test('the outline of a CRD contains everything except its schemas', async t => {
+t.test('`parseCrdWithoutSchemas` returns everything in a CRD except its schemas', async t => {
   const trickySchema = { description: '}"openAPIV3Schema":{\\', properties: { openAPIV3Schema: { type: 'object' } } }
   const crdWithSchema = (openAPIV3Schema: unknown) => ({
     metadata: { name: 'a', annotations: { last: JSON.stringify({ openAPIV3Schema: trickySchema }), openAPIV3Schema: '{' } },

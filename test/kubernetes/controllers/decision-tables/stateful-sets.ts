@@ -80,7 +80,7 @@ const view = (input: StatefulSet, pods: string): StatefulSetSnapshot => ({
   nowMs
 })
 
-t.test('the plan stays small for a StatefulSet with a huge number of replicas', async t => {
+t.test('the controller plans at most 500 pod creations at once for a StatefulSet with a huge number of replicas', async t => {
   const created = (spec: Partial<StatefulSet['spec']>) =>
     planSteps(view(statefulSet(2 ** 31 - 1, spec), '0 2 2000000000')).flatMap(phase => phase.filter(step => step.do === 'create'))
   t.hasStrict(created({}), [{ pod: { metadata: { name: 'web-1' } } }])

@@ -10,7 +10,7 @@ const threadsIdle = 23
 const gapsIn = (records: readonly { readonly what: string }[]): GapRecord[] => records.filter(({ what }) => what === 'gap') as GapRecord[]
 const outline = ({ from, to, kind, type }: MessageRecord): string => `${from} ${kind}${type === '' ? '' : ` ${type}`} ${to}`
 
-t.test('an ask and the messages that it causes are each traced once, in order, with their cause', async t => {
+t.test('a request and the messages that it causes are each traced once, in order, with their cause', async t => {
   const fixture = new TraceFixture()
   const [one, two] = [fixture.thread('m1/a'), fixture.thread('m2/b')]
   one.turnStarted(a, 'timer', 0)
@@ -69,7 +69,7 @@ t.test('the first message of an actor in another thread is attributed to the mes
   t.equal(older?.cause, 0, 'later messages are not attributed to the spawn')
 })
 
-t.test('very busy threads trace the same sample of every two seconds, and count the omitted messages', async t => {
+t.test('very busy threads trace the same part of each two-second window, and count the omitted messages', async t => {
   const fixture = new TraceFixture()
   const [one, two] = [fixture.thread('m1/a'), fixture.thread('m2/b')]
   const windows = 40
@@ -297,7 +297,7 @@ t.test('two messages with the same stamp, sent by different threads on behalf of
   t.notOk(reported.some(({ isLost }) => isLost))
 })
 
-t.test('a reader that starts late gets every state that is still current, however old', async t => {
+t.test('a trace reader that starts late gets the current actor and network states, however long ago they were recorded', async t => {
   const fixture = new TraceFixture()
   const { archive } = fixture
   archive.memoryFor(1, 'm1/a')
