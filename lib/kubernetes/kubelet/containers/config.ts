@@ -213,7 +213,7 @@ const isReadOnly = (volume: Volume): boolean =>
 const securityOf = (pod: Pod, container: Container) => ({ ...pod.spec.securityContext, ...container.securityContext })
 
 /**
- * Resolves the user and groups of the container. An image user that is not numeric is not resolved here. The user's
+ * Resolves the user and groups of the container. An image user that is not numeric is not resolved here. A non-root user's
  * supplementary groups in the image are included unless `supplementalGroupsPolicy` is `Strict`.
  */
 function runAs(pod: Pod, container: Container, pulled: PulledImage): ContainerConfig['runAs'] {
