@@ -213,7 +213,7 @@ t.test('the table of allowed imports between folders has no cycle', async t => {
   )
 })
 
-t.test('the subfolders of a large folder import only from lower subfolders', async t => {
+t.test('a subfolder may import from a sibling only if that sibling is listed before it', async t => {
   const countViolations = (file: string, text: string, more = {}): number =>
     checkPartImports([sourceOf(`lib/store/raft/${file}`, text)], { 'lib/store/raft': { imports: [], parts: ['a', 'b'], ...more } }).length
   t.equal(countViolations('b/x.ts', "import { y } from '../a/y.js'"), 0)
@@ -239,7 +239,7 @@ for (const { name, check, bad, good } of rules) {
   })
 }
 
-t.test('an exception to a size limit cannot grow, and must be removed once it is unnecessary', async t => {
+t.test('code with a size exception must stay within its recorded size, and unneeded exceptions are reported', async t => {
   const list = [{ name: 'a', lines: 500, reason: 'old' }]
   t.strictSame(ratchet('file', 400, new Map([['a', 450]]), list), [])
   for (const now of [{ a: 501 }, { a: 400 }, {}, { a: 500, b: 401 }]) {

@@ -21,7 +21,7 @@ t.test('a recorded auth history round-trips through JSON Lines and still passes'
   t.match(checkHistory(decoded), { verdict: 'passed', violations: { length: 0 } })
 })
 
-t.test('indeterminate changes are resolved in whatever order they took effect', async t => {
+t.test('auth changes with an unknown outcome may take effect in any order', async t => {
   const base = { client: 'a', to: 'm', returnedUs: Number.POSITIVE_INFINITY, outcome: undefined }
   const indeterminateAdd = (us: number, name: string): AuthOperation => ({
     ...base,

@@ -90,7 +90,7 @@ t.test('the built-in invariants report stuck deletions, orphans and unobserved g
   }
 })
 
-t.test('the generation and UID guarantees are checked against the history of the store', async t => {
+t.test("a changed UID or an incorrect generation in the store's history is a violation", async t => {
   const withGeneration = (generation: number, replicas: number | undefined, extraSpec: object = {}): ObjectFields => ({
     generation,
     spec: { replicas, ...extraSpec }

@@ -16,7 +16,7 @@ const check = (kind: string, lines: readonly object[] = []) =>
   )
 const write = { op: 'write', client: 'a', key: 'k', from: 1, until: 2, value: 'v' }
 
-t.test('a history passes only if an operation succeeded', async t => {
+t.test('a history without a successful operation is undecided', async t => {
   for (const kind of ['register', 'store', 'api', 'lease', 'auth']) t.equal(check(kind).verdict, 'unknown', kind)
   for (const outcome of ['failed', 'unknown']) t.equal(check('register', [{ ...write, outcome }]).verdict, 'unknown', outcome)
   t.equal(check('register', [{ ...write, outcome: 'ok' }]).verdict, 'passed')

@@ -381,7 +381,7 @@ t.test('a watch that receives only part of a transaction violates atomicity', as
 })
 
 // Previous values and watches of a partial key range also count as evidence.
-t.test('a previous value or a partial watch determines which of two indeterminate writes took effect', async t => {
+t.test('the checker uses watch events to decide which of two unanswered writes took effect', async t => {
   const operations = [
     write(0, 10, put('a', '1'), lost),
     write(5, 10, put('a', '2'), lost),

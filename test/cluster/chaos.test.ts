@@ -35,14 +35,14 @@ function fakeCluster(nodes: number) {
   return { chaos, runtime, machines, seen: spy, waitForRelease }
 }
 
-t.test('killing every node does not scan all components once per node', async t => {
+t.test('the cost of killing every node is linear in the number of nodes', async t => {
   const { chaos, machines, seen: spy } = fakeCluster(200)
   await Promise.all(machines.map(machine => chaos.kill(machine, { stayDown: true })))
   t.equal(chaos.held.length, 200)
   t.ok(spy.reads <= 10 * 200, `the number of reads is linear in the number of nodes (${spy.reads} reads)`)
 })
 
-t.test("a machine's components are looked up again for fault injection after an actor starts or exits", async t => {
+t.test("a machine's fault targets are updated when an actor starts or exits", async t => {
   const { chaos, runtime } = fakeCluster(2)
   const [handle, address] = [runtime.where.named('worker-1/kubelet'), 'worker-1/web']
   const componentCount = (): number => chaos.targets.named('worker-1').parts.length
@@ -53,7 +53,7 @@ t.test("a machine's components are looked up again for fault injection after an 
   t.equal(componentCount(), 1)
 })
 
-t.test('the timer of a healed kill does not end a later kill with the same ID', async t => {
+t.test("a healed fault's timer does not end a later fault with the same ID", async t => {
   const { chaos, waitForRelease } = fakeCluster(1)
   await chaos.kill('worker-1', { forMs: 50 }, 'mine')
   const released = waitForRelease()

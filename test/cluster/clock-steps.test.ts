@@ -25,7 +25,7 @@ function simulateDay(periodsMs: number[], { isBusy = false } = {}) {
 
 const every = (periodMs: number): number[] => Array.from({ length: dayMs / periodMs }, (_, at) => (at + 1) * periodMs)
 
-t.test('advancing the clock by a day takes few jumps despite short timers, and long timers fire on time', async t => {
+t.test('advancing the clock by a day takes fewer than 400 jumps, and long timers still fire on time', async t => {
   for (const isBusy of [false, true]) {
     const { steps, fired } = simulateDay([500, 2_000, 30_000, 3_600_000], { isBusy })
     t.ok(steps < 400, `a day takes fewer than 400 steps (${steps})`)

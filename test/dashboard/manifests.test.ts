@@ -37,7 +37,7 @@ t.test('the objects of a manifest are applied in order', async t => {
   t.match(await runWithClient(client => removeObject(client, items[0])), { ok: false, text: /was already deleted/ })
 })
 
-t.test('an invalid manifest reports the error and the objects that were applied before it', async t => {
+t.test('the error for an invalid manifest names the problem and the objects already applied', async t => {
   const good = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: good}\n---\n'
   const rows = [
     ['# nothing', /no object/],

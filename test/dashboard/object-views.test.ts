@@ -65,7 +65,7 @@ t.test('the object views work in Chromium', { ...unlessChromium, timeout: 3 * ti
     t.equal(await page.getByRole('button', { name: 'Delete' }).count(), 0, 'a trace file offers no Delete button')
   })
 
-  await t.test('a deleted object is found at a time when it still existed', async t => {
+  await t.test('search finds a deleted object after the user goes back to a time before its deletion', async t => {
     await page.getByRole('searchbox', { name: 'Search objects' }).fill('configmap gone')
     await page.getByText('0 found').waitFor()
     await page.getByRole('region', { name: 'Deployment web' }).getByRole('button', { name: '3.000 s' }).click()

@@ -70,7 +70,7 @@ t.test('live playback can slow down, step back and catch up, but cannot outrun t
   t.strictSame([play.displayedUs.value, play.speed.value], [9 * second, 1])
 })
 
-t.test('a playground pauses while the user looks back, and an action rewinds it to that time', async t => {
+t.test('viewing an earlier time pauses the playground, and performing an action there rewinds the run', async t => {
   const { play, listener, done: calls } = open({ kind: 'playground' })
   play.setSpeed(0.05)
   play.seekTo(second)

@@ -67,7 +67,7 @@ t.test("a lesson's lines match a run even if times and generated names differ", 
   t.end()
 })
 
-t.test("updating a lesson's output blocks also updates the values that its prose takes from them", t => {
+t.test("updating a lesson's output also updates the values quoted in its prose", t => {
   const page = (first, last, took, machine) =>
     `\`\`\`sh\nkabuki playground '#at=${3}'\n\`\`\`\n\n\`\`\`text\n1.000 s  a\n${first}  ${machine} dies\n${last}  back\n\`\`\`\n\n` +
     `At ${first} \`${machine}\` died, for ${took}. Not 4 s.\n<!-- ${took}: ${last} - ${first} -->\n<!-- 4 s: graceMs in a.ts -->\n`
@@ -94,7 +94,7 @@ t.test('every lesson has an experiment and a question, and is listed in the READ
   t.end()
 })
 
-t.test("numbers with a source comment match the code or the lesson's timestamps", t => {
+t.test('numbers in a lesson match the constant or timestamps that they cite', t => {
   for (const { name, blocks, sources } of pages) {
     const shown = blocks.flatMap(block => block.shown.flatMap(({ lines }) => lines)).join('\n')
     for (const source of sources) {

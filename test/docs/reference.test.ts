@@ -133,7 +133,7 @@ t.test('docs/reference/annotations.md has the annotations and labels of the sour
   )
 })
 
-t.test('docs/reference/annotations.md has the variables that the source reads, and no others', async t => {
+t.test('docs/reference/annotations.md lists exactly the environment variables that the source uses', async t => {
   // The stand-ins are excluded, because their `process.env` is the container's environment.
   const source = sourcesOf(
     'bin',

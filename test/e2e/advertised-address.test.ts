@@ -67,7 +67,7 @@ t.test('an unusable --advertise-address is rejected', { timeout }, async t => {
   t.match(await a.attempt([...old, '--advertise-address', a.address]), { status: 1, stderr: /have permanent loopback addresses/ })
 })
 
-t.test('two members start without routes, and each serves its own pods', { timeout }, async t => {
+t.test('two machines form a cluster without IP routes for pods, and each reaches its own pods', { timeout }, async t => {
   const etcd = `http://${a.address}:2379`
   a.start(['etcd', '--data-dir=etcd', `--listen-client-urls=${etcd}`, `--advertise-client-urls=${etcd}`])
   await eventually('etcd answers', async () => (await curl(`${etcd}/health`)).includes('true'))

@@ -76,7 +76,7 @@ t.test('API fault rules work on a cluster with two API servers', { skip, timeout
     await client.until(configMap('d'), Boolean)
   })
 
-  await t.test('a rule can target a component, and a rule that never fired reports that', async t => {
+  await t.test('a rule can target a component, and an unmatched rule reports that it never fired', async t => {
     const idle = await chaos.api({ user: 'nobody', hold: 'before' })
     await t.rejects(idle.held(1, { timeoutMs: 50 }), /it never fired/)
     t.match(await idle.heal(), /never fired/)

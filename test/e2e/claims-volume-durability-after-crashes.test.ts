@@ -69,7 +69,7 @@ t.test('persistent volume claims keep their data and report damage', { timeout: 
     t.equal(await execInPod('db', 'cd /data; stat -c "%a %u:%g" a d; cat a d/b; cat l || echo none'), '4040 7:8\n0 0:0\n1\n2\nnone\n')
   })
 
-  await t.test("a module container shares the claim's files, and its scratch mounts are removed when the cluster stops", async t => {
+  await t.test("a container that runs a JavaScript module shares a claim's files with another pod", async t => {
     await apply(pod('module', 'd', { image: 'example.com/waits' }))
     t.equal(await execInPod('module', 'cat /data/d/b; echo 3 >/data/c'), '2\n')
     t.equal(await execInPod('db', 'cat /data/c'), '3\n')

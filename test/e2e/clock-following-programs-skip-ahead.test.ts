@@ -69,7 +69,7 @@ async function followsTheClock(t: Test, command: string[], options: { readonly c
   t.match((await waitForLog(program, 'tick 19')).at(-1), /^tick 192\d$/, 'a resumed program sees the time that passed while it was paused')
 }
 
-t.test('a Go program follows the clock, and runs normally without a cluster', withGo, async t => {
+t.test("a Go program follows the cluster's clock, and uses real time without a cluster", withGo, async t => {
   const program = join(t.testdir(), 'timers')
   execFileSync('go', ['build', '-buildvcs=false', kabuki('clock', 'go-flag'), '-o', program, '.'], { cwd: 'test/e2e/clock' })
   t.equal(execFileSync(program, { encoding: 'utf8' }), `year ${new Date().getFullYear()}\nslept 0\n`)
@@ -83,11 +83,11 @@ t.test('the timeout of a Go test stays in real time', withGo, async t => {
   t.match((await waitForLog(test, 'timed out')).slice(0, 2), ['woke', 'panic: test timed out after 30s'])
 })
 
-t.test('a Node program follows the clock', long, t =>
+t.test("a Node program follows the cluster's clock", long, t =>
   followsTheClock(t, [process.execPath, '--input-type=module', '-e', inJavaScript], { clock: true })
 )
 
-t.test("a Node program's socket timeouts follow the clock, and a reset sets its date back", long, async t => {
+t.test("a Node program's socket timeouts and date follow the cluster's clock, also when it is reset", long, async t => {
   const cluster = await clusterFor(t)
   const source = `
     const server = require('node:net').createServer().listen(0, '127.0.0.1', () =>
@@ -123,7 +123,7 @@ t.test("`explore` with the `clock` option reports a program that does not follow
   t.match(error?.message, /program-1 does not follow the cluster's clock.*kabuki clock go-flag/)
 })
 
-t.test('a dropped connection ignores pings, and client-go recovers from it', withGo, async t => {
+t.test('a silently dropped watch connection stops answering pings, and client-go recovers', withGo, async t => {
   const cluster = await clusterFor(t)
   const { ca, cert, key } = readKubeconfig(cluster.kubeconfig)
   const session = connect(cluster.api, { ca, cert, key })

@@ -289,7 +289,7 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
     await until('Ready', () => ready(cluster, 'worker-2'))
   })
 
-  await t.test('advancing the clock triggers due evictions while nodes stay Ready', async t => {
+  await t.test('advancing the clock evicts a pod whose toleration expires, and nodes stay Ready', async t => {
     // A slow machine may use up some of these seconds in real time.
     const tolerations = [{ key: 'test', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 60 }]
     const overrides = JSON.stringify({ spec: { nodeName: 'worker-1', tolerations } })
@@ -338,7 +338,7 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
     scaledMs = performance.now() - scaledMs
   })
 
-  await t.test('Ctrl-C stops a cluster, --detach restarts it with its objects and clock, and `kabuki down` stops it', async t => {
+  await t.test('a cluster keeps its objects and clock after Ctrl-C and a restart with --detach', async t => {
     t.equal(await two.end('SIGINT'), 0)
     t.match(await two.kabuki('status'), { code: 1, stderr: /no cluster is running in/ })
     t.match(await runNode([command, 'kubectl', '--data-dir', two.dataDir, 'get', 'pods']), {
@@ -378,7 +378,7 @@ t.test('kabuki demo and --ephemeral leave no files behind', { timeout: 600_000 }
 })
 
 const skip = unprivilegedSkip()
-t.test('a cluster of a non-root user serves privileged pod ports', { skip, timeout: 600_000 }, async t => {
+t.test('a pod can serve port 80 when the cluster runs as a non-root user', { skip, timeout: 600_000 }, async t => {
   const dataDir = path.join(t.testdir(), 'data')
   mkdirSync(dataDir, { mode: 0o700 })
   const root = process.getuid?.() === 0

@@ -42,7 +42,7 @@ export async function testDashboardActions(t: Test, cluster: TestCluster, tab: P
     t.strictSame((await cluster.get('replicasets')).items.map((item: any) => item.spec.replicas).sort(), [0, 1])
   })
 
-  await t.test('the dashboard injects an API fault rule, shows how often it fired, releases its request and ends it', async t => {
+  await t.test('the dashboard can hold an API request with a fault rule, and then release it', async t => {
     await openTab('Faults')
     await tab.getByLabel('Fault type').selectOption('api')
     await tab.locator('[name=name]').fill('held')

@@ -79,7 +79,7 @@ const untilPodsResolveTo = (expected: string) =>
   )
 const untilPodLookupsFail = () => until('lookups fail', async () => (await resolveFromPods()) === ',EAI_AGAIN', waitTimeoutMs)
 
-t.test('DNS can be killed or paused before its first use, and a lookup starts it after it is resumed', { timeout }, async t => {
+t.test('killing or pausing DNS before its first use makes lookups fail until it is resumed', { timeout }, async t => {
   await cluster.chaos.kill('dns', { stayDown: true })
   t.equal(await resolveFromHost(), 'nothing')
   await cluster.chaos.resume('dns')
@@ -159,7 +159,7 @@ t.test('a selector on the kube-dns Service replaces the built-in DNS server, eve
   t.ok(await untilPodsResolveTo(apiServiceIp))
 })
 
-t.test('Endpoints, a new EndpointSlice or an edit of the built-in slice each replace the built-in DNS server', { timeout }, async t => {
+t.test('custom endpoints for the kube-dns Service replace the built-in DNS server', { timeout }, async t => {
   const ip = await fieldOf('-n kube-system pod server', '.status.podIP')
   const ports = [{ name: 'dns', port: 53, protocol: 'UDP' }]
   const metadata = { name: 'kube-dns', namespace: 'kube-system', labels: { 'kubernetes.io/service-name': 'kube-dns' } }

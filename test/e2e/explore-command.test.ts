@@ -57,7 +57,7 @@ t.test('an invalid command line exits with code 2, because code 1 means findings
   t.match(readFileSync(join(folder, 'old.xml'), 'utf8'), 'tests="1" failures="0" errors="1"')
 })
 
-t.test('`explore` gives no verdict if its time limit expires before the runs without faults have finished', async t => {
+t.test('`explore` gives no verdict if it times out during the baseline runs', async t => {
   const { code, stdout } = await explore(createProject(t), 'steps', ...quickFlags, '--for', '1s', ...operator)
   t.equal(code, 2)
   t.match(stdout, /^no verdict: stopped before learning/m)
@@ -145,7 +145,7 @@ t.test(
   }
 )
 
-t.test('a replay reuses the cached runs without faults, unless a module that the operator imports has changed', { skip }, async t => {
+t.test('a replay reuses the cached baseline runs until the code of the operator changes', { skip }, async t => {
   const folder = createProject(t, { 'main.mjs': "await import('./operator.mjs')" })
   const replay = (...extraArgs: string[]) =>
     explore(folder, 'steps', ...quickFlags, '--plan', killPlan, ...extraArgs, '--', 'node', 'main.mjs')
@@ -182,7 +182,7 @@ t.test('Ctrl-C reports the findings so far, and leaves no operator process runni
   t.strictSame(readFileSync(join(folder, 'pids'), 'utf8').match(/\d+/g).filter(isAlive), [])
 })
 
-t.test('the exported explore() function passes the fixed operator', { skip }, async t => {
+t.test('the exported explore() function finds no bug in the corrected example operator', { skip }, async t => {
   const report = await createRequire(import.meta.url)('kabuki').explore({
     ...{ steps: 'examples/explore/steps', crds: 'examples/explore/crd.yaml', plans: [killPlan], patienceMs: 500, jobs: 2 },
     command: [process.execPath, 'examples/explore/operator.mjs', '--mended']

@@ -107,7 +107,7 @@ t.test('the apiserver proxies pod logs from an external kubelet', async t => {
   t.equal(String((await once(webSocket('log', 'binary.k8s.io'), 'message'))[0]), 'a line\n')
 })
 
-t.test('the apiserver sends no request to a server that cannot authenticate as the node', async t => {
+t.test('the apiserver only sends requests to a kubelet that has a valid certificate for its node', async t => {
   const before = kubeletRequests.length
   await addNode('twin', '127.0.0.1')
   await addNode('mirror', '127.0.0.1', Number(new URL(api).port))

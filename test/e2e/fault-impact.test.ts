@@ -19,23 +19,20 @@ t.test('commands report the impact of faults on a cluster with a workload', { sk
   await cluster.kubectlOk('expose', 'deployment', 'web', '--port', '80')
   await cluster.kubectlOk('rollout', 'status', 'deployment/web', '--timeout', '60s')
 
-  await t.test(
-    '--wait reports the times to detection, new leader, first write and recovery, and kabuki up prints the recovery too',
-    async t => {
-      const { code, report } = await chaos('kill store:leader --for 2s --wait')
-      t.equal(code, 0)
-      t.ok(
-        report.noticedAfterMs > 0 && report.noticedAfterMs <= report.newLeaderAfterMs && report.newLeaderAfterMs < report.firstWriteAfterMs
-      )
-      t.ok(report.allWellAfterMs >= 2_000, 'recovery is not reported before the fault has ended')
-      t.not(report.newLeader, report.targets[0])
-      await until('kabuki up has printed the recovery times', async () =>
-        /new leader after .*\nfirst write after .*\nrecovered after/.test(cluster.output)
-      )
-    }
-  )
+  await t.test('`chaos --wait` reports the time to each stage of recovery after the store leader is killed', async t => {
+    const { code, report } = await chaos('kill store:leader --for 2s --wait')
+    t.equal(code, 0)
+    t.ok(
+      report.noticedAfterMs > 0 && report.noticedAfterMs <= report.newLeaderAfterMs && report.newLeaderAfterMs < report.firstWriteAfterMs
+    )
+    t.ok(report.allWellAfterMs >= 2_000, 'recovery is not reported before the fault has ended')
+    t.not(report.newLeader, report.targets[0])
+    await until('kabuki up has printed the recovery times', async () =>
+      /new leader after .*\nfirst write after .*\nrecovered after/.test(cluster.output)
+    )
+  })
 
-  await t.test('the time to the first write is measured through the API server', async t => {
+  await t.test('`chaos --wait` reports the first successful write only after an API outage has ended', async t => {
     for (const fault of ['kill apiserver', 'pause apiserver', 'cut control-0', 'pause control-1,control-2', 'api --fail 503']) {
       const { report } = await chaos(`${fault} --for 2s --wait`)
       t.ok(report.firstWriteAfterMs >= 1_990, `${fault}: no write succeeds while the fault is active`)
@@ -68,7 +65,7 @@ t.test('commands report the impact of faults on a cluster with a workload', { sk
     t.equal((await chaos('heal --all --wait')).code, 0)
   })
 
-  await t.test('a probe reports the outages of a killed pod, and the same seed generates the same faults', async t => {
+  await t.test('`chaos run --probe` reports the Service outage that a pod crash causes', async t => {
     t.match((await chaos('run --probe service/other')).stderr, /there is no such Service. No faults were injected/)
     const { code, report } = await chaos('run --probe service/web --faults crash --for 2s --seed 1')
     t.equal(code, 0)

@@ -107,7 +107,7 @@ async function assertFaultsBlockWork(
 
 const controller = 'control-0/deployment-controller'
 
-t.test('a killed controller stays down, and a machine without power does not respond', { timeout }, async t => {
+t.test('a controller killed with stayDown does not restart, and a powered-off machine does not respond', { timeout }, async t => {
   const cluster = await start(t, { threads: 'one' })
   t.equal(await actorOf(cluster, controller), undefined, 'the controller is not started before it is needed')
   t.hasStrict(await cluster.chaos.inject({ action: 'pause', targets: ['deployment-controller'] }), { id: 'pause-1', targets: [controller] })
@@ -164,26 +164,22 @@ t.test('a killed controller stays down, and a machine without power does not res
   await t.rejects(cluster.chaos.kill(container, { forMs: 1 }), /cannot be kept down/)
 })
 
-t.test(
-  'a paused target stays paused after `kill`, and a powered-off target stays off after a timed `kill` expires',
-  { timeout },
-  async t => {
-    const cluster = await start(t, { nodes: 2, stores: 1 })
-    await assertFaultBlocksWork(t, cluster, 'worker-2', podWorkOn('worker-2'), { action: 'pause' }, async () => {
-      t.match(await cluster.chaos.kill('root/nodes-1-2'), /killed thread worker-1\/kubelet.*killed thread worker-2\/kube-proxy/s)
-      await cluster.chaos.kill('worker-1')
-      await podWorkOn('worker-1')(cluster, nextWorkName())
-    })
-    await assertFaultBlocksWork(t, cluster, controller, rolloutWork, { action: 'pause' }, () => cluster.chaos.kill(controller))
+t.test('a `kill` fault does not undo an earlier pause or power loss', { timeout }, async t => {
+  const cluster = await start(t, { nodes: 2, stores: 1 })
+  await assertFaultBlocksWork(t, cluster, 'worker-2', podWorkOn('worker-2'), { action: 'pause' }, async () => {
+    t.match(await cluster.chaos.kill('root/nodes-1-2'), /killed thread worker-1\/kubelet.*killed thread worker-2\/kube-proxy/s)
+    await cluster.chaos.kill('worker-1')
+    await podWorkOn('worker-1')(cluster, nextWorkName())
+  })
+  await assertFaultBlocksWork(t, cluster, controller, rolloutWork, { action: 'pause' }, () => cluster.chaos.kill(controller))
 
-    await cluster.chaos.kill('control-0/apiserver', { power: true, stayDown: true })
-    await cluster.chaos.kill('control-0/apiserver', { forMs: 1 })
-    const readyzRequest = cluster.client.request('GET', '/readyz').catch(() => 'reset')
-    t.equal(await Promise.race([readyzRequest, sleep(downMs / 2, 'silence')]), 'silence', 'no connection is closed or refused')
-    const { stdout } = await runNode([command, 'down', '--data-dir', cluster.dataDir])
-    t.match(stdout, /^stopped\ndiscarded 1 fault.*\n {2}kill-\d+: kill control-0\/apiserver --stay-down --power\n$/)
-  }
-)
+  await cluster.chaos.kill('control-0/apiserver', { power: true, stayDown: true })
+  await cluster.chaos.kill('control-0/apiserver', { forMs: 1 })
+  const readyzRequest = cluster.client.request('GET', '/readyz').catch(() => 'reset')
+  t.equal(await Promise.race([readyzRequest, sleep(downMs / 2, 'silence')]), 'silence', 'no connection is closed or refused')
+  const { stdout } = await runNode([command, 'down', '--data-dir', cluster.dataDir])
+  t.match(stdout, /^stopped\ndiscarded 1 fault.*\n {2}kill-\d+: kill control-0\/apiserver --stay-down --power\n$/)
+})
 
 t.test('faults stop machines, threads and controllers, and spare other nodes in a shared thread', { skip, timeout }, async t => {
   const cluster = await start(t, { nodes: 10 })
@@ -263,7 +259,7 @@ t.test('the API survives the loss of one of two apiservers, and faults affect st
   })
 })
 
-t.test('faults select targets by role, zone and seed, and heal --all and down work with many faults active', { skip, timeout }, async t => {
+t.test('faults can target a leader, a zone or a random sample, and can all be healed at once', { skip, timeout }, async t => {
   const cluster = await start(t, { stores: 3, schedulers: 2, nodes: 4, zones: ['a', 'b'] })
   const { chaos } = cluster
   const injectAndGetTargets = async (fault: Fault, ...targets: string[]) => (await chaos.inject({ ...fault, targets })).targets

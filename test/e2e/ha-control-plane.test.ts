@@ -306,7 +306,7 @@ t.test('a member releases its Leases when it is stopped', { timeout }, async t =
 
 // Final checks --------------------------------------------------------------------------------------------
 
-t.test('the checkers pass, no acknowledged write is lost, and no component wrote without holding its Lease', { timeout }, async t => {
+t.test('every acknowledged write is kept, and components only write while they hold their Lease', { timeout }, async t => {
   isWriting = false
   t.strictSame(await round.verdict(), [])
   const completed = round.recorder.operations.filter(({ outcome }) => outcome !== undefined && outcome.kind !== 'failed')

@@ -109,7 +109,7 @@ t.test('a NodePort that is in use on the host is served on another port, and can
   t.equal(String(await exchange('127.0.0.1', Number(fallbackPort), bytes)), `hello ${digestOf(bytes)}`)
 })
 
-t.test('a hostPort cannot bind a privileged port or another address of the host', async t => {
+t.test('a hostPort that asks for a privileged port or another host address gets a fallback port on 127.0.0.1', async t => {
   const ports = [
     { containerPort: 80, hostPort: 981 },
     { containerPort: 80, hostPort: 18_981, hostIP: '127.0.0.77' }
@@ -145,18 +145,14 @@ t.test('the apiserver reaches a webhook on the host, and reports a refused conne
   t.match(await getRejection(), /connection refused/)
 })
 
-t.test(
-  'a program after -- runs in the namespaces of the host, and its cluster does not take the port of another cluster',
-  { skip },
-  async t => {
-    const script = 'readlink /proc/self/ns/net /proc/self/ns/user; grep -o "https.*" "$KUBECONFIG"; exit 7'
-    const { port } = new URL(cluster.api)
-    const { code, stdout } = await runNode([command, 'up', '--runtime=runc', '--nodes=0', '--port', port, '--', 'sh', '-c', script])
-    const [network, user, api] = stdout.split('\n')
-    t.strictSame([code, network, user], [7, fs.readlinkSync('/proc/self/ns/net'), fs.readlinkSync('/proc/self/ns/user')])
-    t.not(api?.replace('"', ''), cluster.api)
-  }
-)
+t.test('`kabuki up -- <program>` runs the program in the Linux namespaces of the host', { skip }, async t => {
+  const script = 'readlink /proc/self/ns/net /proc/self/ns/user; grep -o "https.*" "$KUBECONFIG"; exit 7'
+  const { port } = new URL(cluster.api)
+  const { code, stdout } = await runNode([command, 'up', '--runtime=runc', '--nodes=0', '--port', port, '--', 'sh', '-c', script])
+  const [network, user, api] = stdout.split('\n')
+  t.strictSame([code, network, user], [7, fs.readlinkSync('/proc/self/ns/net'), fs.readlinkSync('/proc/self/ns/user')])
+  t.not(api?.replace('"', ''), cluster.api)
+})
 
 for (const victim of ['outer', 'inner'])
   t.test(`no processes or files remain after SIGKILL of the ${victim} process`, { skip }, async t => {
@@ -172,27 +168,20 @@ for (const victim of ['outer', 'inner'])
 const uid = Number(execFileSync('sh', ['-c', 'id -u "$(head -1 /etc/subuid | cut -d: -f1)" || true'], { encoding: 'utf8', stdio: 'pipe' }))
 const lacksUser = (process.getuid?.() !== 0 || uid === 0) && 'ONLY AS ROOT, WITH A USER IN /etc/subuid'
 
-t.test(
-  'files of subordinate user IDs become removable when the cluster stops, and the next start restores their owners',
-  { skip: skip || lacksUser },
-  async t => {
-    const dataDir = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-owners-'))
-    fs.chownSync(dataDir, uid, uid)
-    const up = () => TestCluster.up({ args: ['--runtime=runc', '--nodes=0', '--stores=1'], dataDir, uid })
-    const subordinateUid = Number(fs.readFileSync('/etc/subuid', 'utf8').split(':')[1]) + 998
-    const ownedDir = path.join(dataDir, 'rows')
-    let running = await up()
-    t.teardown(() => running.end().then(() => running.remove()))
-    fs.mkdirSync(ownedDir, { mode: 0o500 })
-    fs.chownSync(ownedDir, subordinateUid, uid)
-    for (const signal of ['SIGINT', 'SIGKILL'] as const) {
-      t.equal(await running.end(signal), signal === 'SIGINT' ? 0 : null)
-      await until(
-        'the host user owns the directory',
-        async () => fs.statSync(ownedDir).uid === uid && fs.statSync(ownedDir).mode === 0o40700
-      )
-      running = await up()
-      t.hasStrict(fs.statSync(ownedDir), { uid: subordinateUid, mode: 0o40500 })
-    }
+t.test('files owned by container users belong to the host user only while the cluster is stopped', { skip: skip || lacksUser }, async t => {
+  const dataDir = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-owners-'))
+  fs.chownSync(dataDir, uid, uid)
+  const up = () => TestCluster.up({ args: ['--runtime=runc', '--nodes=0', '--stores=1'], dataDir, uid })
+  const subordinateUid = Number(fs.readFileSync('/etc/subuid', 'utf8').split(':')[1]) + 998
+  const ownedDir = path.join(dataDir, 'rows')
+  let running = await up()
+  t.teardown(() => running.end().then(() => running.remove()))
+  fs.mkdirSync(ownedDir, { mode: 0o500 })
+  fs.chownSync(ownedDir, subordinateUid, uid)
+  for (const signal of ['SIGINT', 'SIGKILL'] as const) {
+    t.equal(await running.end(signal), signal === 'SIGINT' ? 0 : null)
+    await until('the host user owns the directory', async () => fs.statSync(ownedDir).uid === uid && fs.statSync(ownedDir).mode === 0o40700)
+    running = await up()
+    t.hasStrict(fs.statSync(ownedDir), { uid: subordinateUid, mode: 0o40500 })
   }
-)
+})

@@ -87,7 +87,7 @@ for (const [fault, unaffected] of [
     t.strictSame([...new Set(await Promise.all(calls))], ['ok'])
   })
 
-t.test("a connection through a third node's NodePort needs that node's link to the pod", async t => {
+t.test('a NodePort connection stalls during a partition between that node and the node of the pod', async t => {
   const url = `${(await cluster.get('node', 'worker-3')).status.addresses[0].address}:${await nodePortOf('web')}`
   await cluster.kabukiOk('chaos', 'partition', 'worker-3', 'worker-2')
   const waiting = inPod(`curl -f ${url}`)()
@@ -96,14 +96,14 @@ t.test("a connection through a third node's NodePort needs that node's link to t
   t.ok(await waiting)
 })
 
-t.test('`chaos slow` warns that it misses UDP traffic only after a JS module in the pod has used UDP', async t => {
+t.test('`chaos slow` warns that UDP is not delayed once a JS module in the pod has used UDP', async t => {
   const slow = () => cluster.kabukiOk('chaos', 'slow', 'pod/caller', '--for', '1ms')
   t.notMatch(await slow(), /warning/)
   await sh('curl -s caller/udp')
   t.match(await slow(), /warning: the fault misses datagrams.*pod\/default\/caller/s)
 })
 
-t.test('a pod waits for the API during a partition', async t => {
+t.test('an API request sent by a pod during a partition completes when the partition ends', async t => {
   await sh(
     '(until [ "$(curl -sk -m 1 https://kubernetes >/dev/null; echo $?)" = 28 ]; do sleep 0.1; done; curl -sk https://kubernetes/version >/tmp/got) >/dev/null 2>&1 & true'
   )

@@ -278,7 +278,7 @@ t.test('the `partition` fault stalls connections through a Service, and the `cut
   await setLinks({})
 })
 
-t.test('a connection stays with an unreachable endpoint, even though the next endpoint would respond', async t => {
+t.test('a Service connection waits for its unreachable endpoint instead of failing over', async t => {
   const obstacles = [
     { links: new Map([['one>two', { cut: true, silent: true } as const]]) },
     { silent: ['two'] },
@@ -358,7 +358,7 @@ t.test('a DNS query is forwarded to the external name server', async t => {
   for (const transport of ['UDP', 'TCP'] as const) t.equal(await forwardQuery(Buffer.from('?'), transport, at.world), 'unreachable')
 })
 
-t.test('a pod reaches a relocated listener at its original address', async t => {
+t.test('a pod can still use the original address of a server that was moved to another address', async t => {
   await kernel.set({
     moved: [{ listener: { transport: 'TCP', address: '203.0.113.1', port: 443 }, at: { address: '127.0.0.1', port: 80 } }]
   })

@@ -74,7 +74,7 @@ t.test('the rules of a paused or killed kube-proxy keep working but are not upda
   }
 })
 
-t.test('a NodePort refuses connections from the host until its pod listens, and opens no extra connection to the pod', async t => {
+t.test('a NodePort refuses connections from the host until its pod listens', async t => {
   await cluster.kubectlOk('expose', 'pod', 'b', '--name', 'once', '--port', '81', '--type', 'NodePort')
   await until('kube-proxy knows the pod', async () => (await cluster.kabuki('route', 'once')).stdout.includes(`${podIpB}:81`))
   const { nodePort } = (await cluster.get('service', 'once')).spec.ports[0]

@@ -52,7 +52,7 @@ t.test('settled() skips the start and stop delays of pods without advancing the 
   t.equal(await minutesAhead(), 0)
 })
 
-t.test('settled() does not wait for a probe that has failed', async t => {
+t.test('settled() does not wait for a simulated pod whose readiness probe is set to fail', async t => {
   const metadata = { name: 'a', annotations: { 'kabuki.dev/failing-probes': 'readiness' } }
   const pod = await client.create({ apiVersion: 'v1', kind: 'Pod', metadata, spec: template.spec })
   await cluster.settled()
@@ -96,7 +96,7 @@ t.test('settled() does not wait for a request that a fault rule holds, and reset
   t.strictSame((await cluster.chaos.list()).faults, [])
 })
 
-t.test('settled() times out and names a client that keeps writing', async t => {
+t.test('settled() times out while a client keeps writing', async t => {
   let isWriting = true
   const writing = (async () => {
     while (isWriting) await minutesAhead()

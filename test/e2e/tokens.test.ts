@@ -81,7 +81,7 @@ t.test('clients authenticate with tokens from pods, Secrets and a token file', {
     await waitForLog('lister', /colour blue/)
   })
 
-  await t.test('curl in a pod can list pods but not Secrets with its service account token', async t => {
+  await t.test('curl in a pod with the view role can list pods but not Secrets', async t => {
     const log = await waitForLog('shell', /"code": ?403/)
     t.match(log, /"kind": ?"PodList"/)
     t.match(log, /User \\"system:serviceaccount:default:default\\" cannot list resource \\"secrets\\"/)

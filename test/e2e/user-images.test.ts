@@ -138,25 +138,29 @@ t.test('a host program gets the arguments, environment, volumes, credentials, ne
   t.hasStrict((await statusOf('app')).lastState.terminated, { exitCode: 3, message: 'asked to stop' })
 })
 
-t.test('a pod can only override the command or NODE_OPTIONS of a host program if the image trusts pods', onlyLong, async t => {
-  await runPod('other', { command: ['sh', '-c', 'exec "$0" "$1"', process.execPath, app] })
-  await runPod('options', { env: [{ name: 'NODE_OPTIONS', value: '--no-warnings' }] })
-  await runPod(
-    'node-files',
-    { volumeMounts: [{ name: 'tmp', mountPath: '/tmp' }] },
-    { volumes: [{ name: 'tmp', hostPath: { path: '/tmp' } }] }
-  )
-  await untilWaitingMessage('other', /cannot run another command/)
-  await untilWaitingMessage('options', /may not set its NODE_OPTIONS/)
-  await untilWaitingMessage('node-files', /hostPath volumes, devices/)
-  await runPod('plain', {})
-  await getAppInfo('plain')
-  t.not((await cluster.kubectl('exec', 'plain', '--', 'cat', `${examples}/server.py`)).code, 0, 'exec cannot read files of the host')
+t.test(
+  'a pod can override the command or NODE_OPTIONS of a host program only if the image was added with --trust-pods',
+  onlyLong,
+  async t => {
+    await runPod('other', { command: ['sh', '-c', 'exec "$0" "$1"', process.execPath, app] })
+    await runPod('options', { env: [{ name: 'NODE_OPTIONS', value: '--no-warnings' }] })
+    await runPod(
+      'node-files',
+      { volumeMounts: [{ name: 'tmp', mountPath: '/tmp' }] },
+      { volumes: [{ name: 'tmp', hostPath: { path: '/tmp' } }] }
+    )
+    await untilWaitingMessage('other', /cannot run another command/)
+    await untilWaitingMessage('options', /may not set its NODE_OPTIONS/)
+    await untilWaitingMessage('node-files', /hostPath volumes, devices/)
+    await runPod('plain', {})
+    await getAppInfo('plain')
+    t.not((await cluster.kubectl('exec', 'plain', '--', 'cat', `${examples}/server.py`)).code, 0, 'exec cannot read files of the host')
 
-  t.match((await addImage('app:1', [process.execPath, app], '--trust-pods')).stdout, /keep the old command/)
-  await Promise.all([getAppInfo('other'), getAppInfo('options')])
-  t.match(await cluster.kubectl('exec', 'other', '--', 'sh', '-c', 'cat server.py; exit 4'), { code: 4, stdout: /ThreadingHTTPServer/ })
-})
+    t.match((await addImage('app:1', [process.execPath, app], '--trust-pods')).stdout, /keep the old command/)
+    await Promise.all([getAppInfo('other'), getAppInfo('options')])
+    t.match(await cluster.kubectl('exec', 'other', '--', 'sh', '-c', 'cat server.py; exit 4'), { code: 4, stdout: /ThreadingHTTPServer/ })
+  }
+)
 
 t.test('the processes of a host program are paused and killed with their machine, and exit with the cluster', onlyLong, async t => {
   const { pids } = await getAppInfo('plain')

@@ -19,7 +19,7 @@ const { reference } = learnReference([buildRun(), buildRun(), buildRun()])
 const isValidFor = (change: object, comparesPlans: boolean) =>
   isReferenceCurrent(reference, [buildRun(change), buildRun(change)], comparesPlans)
 
-t.test('cached fault-free runs are valid only while the state, the set of random fields and the fault plans are unchanged', async t => {
+t.test('a change in the state, the random fields or the fault plans invalidates the cached fault-free runs', async t => {
   t.ok(isValidFor({}, true))
   t.notOk(isValidFor({ size: '2' }, false), 'a different state invalidates the reference')
   t.notOk(isValidFor({ token: 'fixed' }, false), 'a masked value that is no longer random invalidates the reference')

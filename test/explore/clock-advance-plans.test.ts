@@ -69,7 +69,7 @@ t.test('during the `silent` fault, an operator panic counts as a crash, but an e
   t.strictSame([oraclesOf('leader election lost'), oraclesOf('panic: nil map')], [[], ['crash']])
 })
 
-t.test('time is advanced only for an operator that uses the cluster clock, and the report mentions other operators', async t => {
+t.test('an operator that uses real time gets a notice in the report instead of a plan that advances the clock', async t => {
   const runsWithClock = reference.runs.map(run => ({ ...run, followsClock: true as const }))
   const idlePlansOf = (runs: Reference['runs']) => generatePlans(outlineOf(runs, (_, name) => name)).filter(({ kind }) => kind === 'rest')
   t.match(idlePlansOf(runsWithClock), [{ id: 'rest:create' }])

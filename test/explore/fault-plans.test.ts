@@ -83,7 +83,7 @@ t.test('only faults that can occur in a real cluster are planned', async t => {
   t.strictSame(idsOf(threeRuns(), 'leader'), [], 'an operator without a lease gets no leader plan')
 })
 
-t.test('a lost response with a lagging watch is planned only for watched kinds, generated names first', async t => {
+t.test('`lose-late` faults are planned only for watched resources, starting with objects that have generated names', async t => {
   const ids = idsOf(threeRuns(), 'lose-late')
   t.strictSame([ids[0], ids.length], ['lose-late:create:create:secrets:key-_:1', 4])
   const runs = threeRuns()
@@ -113,12 +113,12 @@ t.test('read faults target the first reads of an object and the first read after
   t.strictSame(idsOf(runs, 'read'), [`${get}:1`, `${get}:4`, 'read:grow:list:secrets:all:1', `${get}:2`])
 })
 
-t.test('an `old-list` fault is planned that serves a list from the time of a deletion after the object was recreated', async t => {
+t.test('an `old-list` plan serves a stale list that shows a recreated object as still being deleted', async t => {
   const plan = plansFor(threeRuns({ hasFinalizer: true })).find(({ id }) => id === 'old-list:again:widgets:in:delete')
   t.hasStrict(plan, { step: 'again', asOf: { step: 'delete', moment: 'applied' } })
 })
 
-t.test('a run continues past its fault if the in-memory state of the operator can still be wrong', async t => {
+t.test("a plan includes later scenario steps if its fault can leave wrong state in the operator's memory", async t => {
   const lastSteps = Object.fromEntries(plansFor(threeRuns()).map(({ id, lastStep }) => [id, lastStep]))
   t.equal(lastSteps['kill:create:create:configmaps:web:1'], undefined)
   t.equal(lastSteps['lose:create:create:configmaps:web:1'], 'grow')

@@ -79,7 +79,7 @@ t.test('the generated merge patch transforms one version into the other', async 
   t.strictSame((mergePatchOf(versions[1], versions[0]) as any).spec, { a: null })
 })
 
-t.test('shrinking keeps the differing field, required fields and the first list item', async t => {
+t.test('minimizing two versions of an object keeps the differing field, required fields and the first list item', async t => {
   const root = rootOf(object({ size: integer, users: list(object({ name: string })) }, 'size', 'users'))
   const spec = { size: 1, note: 'long text', users: [{ name: 'a', admin: true }, { name: 'b' }, { name: 'c' }], tls: { on: true, ca: 'x' } }
   const versions = [sampleOf(spec), sampleOf({ ...spec, tls: { on: false, ca: 'x' } })] as const

@@ -79,7 +79,7 @@ t.test('different bugs are reported as separate findings', async t => {
     )
 })
 
-t.test('two causes in two namespaces are two findings', async t => {
+t.test('two bugs that each occur in two namespaces are grouped by bug', async t => {
   t.strictSame(groupFlaws([`missing ${a}`, `left ${a}`, `missing ${b}`, `left ${b}`]), [
     [`missing ${a}`, `missing ${b}`],
     [`left ${a}`, `left ${b}`]

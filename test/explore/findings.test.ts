@@ -73,7 +73,7 @@ t.test('learning a reference masks random values and excludes outlier runs', asy
   })
 })
 
-t.test('findDivergingStep returns the earliest scenario step after which no two runs are the same', async t => {
+t.test('findDivergingStep returns the first step by which all runs differ from each other', async t => {
   const rows: [name: string, runs: string[], step: string | undefined][] = [
     ['all runs diverge in the create step', ['', 'first', 'ready', 'first ready'], 'create'],
     ['two runs diverge only in the delete step', ['', 'first', 'ready', 'back'], 'delete'],

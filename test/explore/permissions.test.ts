@@ -66,7 +66,7 @@ t.test('permissions that no request used are reported', async t => {
   }
 })
 
-t.test('missing permissions are reported, with the plan if they were needed only under a fault', async t => {
+t.test('missing permissions are reported, and those needed only under a fault name the fault plan', async t => {
   const permissions = new PermissionTracker()
   permissions.add([denied('create events'), denied('delete jobs batch')], 'first')
   permissions.add([denied('delete jobs batch')], 'second')

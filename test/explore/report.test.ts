@@ -100,7 +100,7 @@ t.test('findings come first, and unused permissions take one line unless they ar
   t.equal(formatReportText(failed, { listsUnused: true }).match(/manager: get, list things/g).length, 30)
 })
 
-t.test('a finding can be accepted by any of its ids, and only a complete exploration reports unused accepted ids', async t => {
+t.test('an accepted id suppresses its finding, and unmatched ids are reported only after a complete exploration', async t => {
   const accepted = ['missing:y', 'gone']
   const complete = report({ findings: [finding()] }, { accepted })
   t.strictSame([complete.result, complete.findings, complete.accepted.length, complete.notFound], ['passed', [], 1, ['gone']])

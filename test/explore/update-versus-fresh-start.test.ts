@@ -166,7 +166,7 @@ t.test('a crash is detected in both the fresh run and the updated run', async t 
   t.strictSame(summary({ undo: ({ facts }) => Object.assign(facts, { log }) }), ['crash:nil.map:web.*Site.scale'])
 })
 
-t.test('a field change counts as having no effect only if neither a fresh start nor an update shows an effect', async t => {
+t.test('a field change has an effect if either a fresh start or an update shows one', async t => {
   t.equal(verdictFor({}).hasNoEffect, true)
   t.equal(verdictFor({ a: data('1'), b: data('2'), update: data('2'), undo: data('1') }).hasNoEffect, false)
   t.equal(verdictFor({ update: script => script.exec('web-0', 'reload') }).hasNoEffect, false)
@@ -179,14 +179,14 @@ t.test('symptom descriptions contain no Secret values', async t => {
   t.notMatch(JSON.stringify(symptoms.map(({ title, line }) => [title, line])), /(first|second)-secret/)
 })
 
-t.test('only a difference that would be a finding waits for the full timeout', async t => {
+t.test('an update step waits for the full timeout only if its difference from a fresh start would be a finding', async t => {
   const waits = (scenario: Scenario) => [false, true].map(hasWaited => !canLeaveStep(verdictFor(scenario), 'update', hasWaited))
   t.strictSame(waits({}), [false, false])
   t.strictSame(waits({ a: claims('1'), b: claims('2') }), [true, false])
   t.strictSame(waits({ a: data('1'), b: data('2') }), [true, true])
 })
 
-t.test('a run with a fault is not reported for being correct where the fault-free runs are wrong', async t => {
+t.test('a run that matches a fresh start has no anomaly, even if the reference runs have an update bug', async t => {
   const updateScript = (work: Work): RunScript => {
     const script = created('small', data('1'))
     script.step('update')

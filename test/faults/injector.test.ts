@@ -140,7 +140,7 @@ t.test('healing one link of a fault leaves its other links cut', async t => {
   t.throws(() => host.inject({ action: 'heal', targets: ['cut-2'] }), /there is no fault cut-2/)
 })
 
-t.test('a `heal` command that does not end a `pause` fault reports that the fault is still active', async t => {
+t.test('healing a paused component by name reports that its `pause` fault is still active', async t => {
   const host = new RecordingHost()
   host.inject({ action: 'pause', targets: ['scheduler'] })
   t.match(host.inject({ action: 'heal', targets: ['scheduler'] }).done, /\nstill active: pause-1; `kabuki chaos heal pause-1` ends it$/)
@@ -180,23 +180,20 @@ t.test('at the limit of active faults, new faults are rejected but healing works
   t.strictSame([host.ids, host.conditions], [[], emptyConditions()])
 })
 
-t.test(
-  '`partition` still drops packets silently when combined with `cut`, and marks a machine as isolated only if it is the sole target',
-  async t => {
-    const [partition, cut] = ['partition worker-1 control-0', 'cut worker-1 control-0']
-    const silent = { cut: true, silent: true }
-    const rows: [string[], object][] = [
-      [[partition], silent],
-      [[partition, cut], silent],
-      [[cut, partition], silent],
-      [[partition, cut, 'heal partition-1'], { cut: true }],
-      [['partition worker-1', partition], { ...silent, isolates: ['worker-1'] }],
-      [['partition worker-1', 'partition control-0'], { ...silent, isolates: ['worker-1', 'control-0'] }]
-    ]
-    for (const [faults, expected] of rows) {
-      const host = new RecordingHost()
-      for (const [action, ...targets] of faults.map(text => text.split(' '))) host.inject({ action, targets })
-      t.strictSame(host.conditions.links['worker-1>control-0'], expected, faults.join('; '))
-    }
+t.test('a link drops packets silently while any of its overlapping faults is a `partition`', async t => {
+  const [partition, cut] = ['partition worker-1 control-0', 'cut worker-1 control-0']
+  const silent = { cut: true, silent: true }
+  const rows: [string[], object][] = [
+    [[partition], silent],
+    [[partition, cut], silent],
+    [[cut, partition], silent],
+    [[partition, cut, 'heal partition-1'], { cut: true }],
+    [['partition worker-1', partition], { ...silent, isolates: ['worker-1'] }],
+    [['partition worker-1', 'partition control-0'], { ...silent, isolates: ['worker-1', 'control-0'] }]
+  ]
+  for (const [faults, expected] of rows) {
+    const host = new RecordingHost()
+    for (const [action, ...targets] of faults.map(text => text.split(' '))) host.inject({ action, targets })
+    t.strictSame(host.conditions.links['worker-1>control-0'], expected, faults.join('; '))
   }
-)
+})

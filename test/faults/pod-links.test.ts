@@ -39,7 +39,7 @@ t.test('each link fault separates a pod from exactly the expected peers', async 
   }
 })
 
-t.test('the delay of each pod link fault applies once, and adds to the delay of the node', async t => {
+t.test('the delays of overlapping pod and node link faults add up, each counted once', async t => {
   const { conditions } = hostAfter('slow pod/app=web pod/app=web; slow worker-1; slow pod/web-0 --one-way')
   t.strictSame(routeBetween(conditions, web0, later), { out: { delayMs: 150 }, back: { delayMs: 100 } })
 })

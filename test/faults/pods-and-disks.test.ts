@@ -37,7 +37,7 @@ t.test('a pod fault keeps a label selector, but resolves a glob to pod names', a
   t.strictSame([host.conditions.pods, host.ids], [[], []])
 })
 
-t.test('`resume` ends the pause of a pod and no other fault, and `heal` ends both', async t => {
+t.test('`resume` ends only the `pause` fault of a pod, while `heal` ends all its faults', async t => {
   const host = new RecordingHost()
   host.inject({ action: 'pause', targets: ['pod/web-*'], container: 'c' })
   host.inject({ action: 'fail-pull', targets: ['pod/web-0'] })
@@ -92,7 +92,7 @@ t.test('corrupt-disk requires a healthy majority of other members, or --accept-l
   }
 })
 
-t.test('a replacement pod can be healed by name', async t => {
+t.test('healing a replacement pod by name ends the fault that selects it by label', async t => {
   for (const action of ['crash', 'pause', 'cut']) {
     const host = new RecordingHost()
     host.inject({ action, targets: ['pod/app=web'] })

@@ -60,7 +60,7 @@ t.test('the text that each mutation replaces occurs exactly once in the source',
   t.equal(applyMutation('an old $&', 'a', { ...change, replace: [['old', '$&']] }), 'an $& $&')
 })
 
-t.test('every mutation has a unique name, a published source and a sufficient seed limit', async t => {
+t.test('every mutation has a unique name, a link to the bug it imitates and enough seeds to be detected', async t => {
   t.ok(mutations.length >= 20, `there are at least 20 mutations (found ${mutations.length})`)
   t.equal(new Set(mutations.map(({ name }) => name)).size, mutations.length, 'mutation names are unique')
   for (const { name, modelledOn, caught, seedsMax, caughtBy } of mutations) {

@@ -6,7 +6,7 @@ import { ApiError } from '../../lib/testing/client.js'
 
 const inFile = (cause: Error): Error => new Error(`crds: crd.yaml: ${cause.message}`, { cause })
 
-t.test('timeouts and broken connections count as internal failures, and do not blame the file being applied', async t => {
+t.test('broken connections, throttling and an unresponsive store count as internal failures, not user errors', async t => {
   const hangUp = inFile(new Error('socket hang up'))
   t.ok(isInternalFailure(hangUp))
   t.notMatch(internalFailureError(hangUp, 4).message, 'crd.yaml')

@@ -24,14 +24,14 @@ t.test("`explore` turns a folder's manifests into workload steps, ordered by fil
   t.strictSame(names, ['9-a', '10-b', 'delete-2', 'fur-x', 'web', 'web-2'])
 })
 
-t.test('`explore` splits a manifest into separate workload steps where an object appears again', async t => {
+t.test('`explore` starts a new workload step when a manifest repeats an object', async t => {
   const folder = t.testdir({
     'all.yaml': text(object('Secret', 's'), object('ConfigMap', 'a'), object('ConfigMap', 'a'), object('Pod', 'p'))
   })
   t.strictSame(outline(folder), ['all: s,a', 'all-2: a,p'])
 })
 
-t.test('kubectl output saved by PowerShell is read, without the metadata that other clusters reject', async t => {
+t.test('kubectl output saved by PowerShell is read and stripped of server-generated metadata', async t => {
   const saved = object('ConfigMap', 'a', { uid: 'u', resourceVersion: '7', managedFields: [], labels: { k: 'v' } })
   const list = Buffer.from(`\ufeff${JSON.stringify({ kind: 'List', items: [saved] }, null, 1).replaceAll('\n', '\r\n')}`, 'utf16le')
   t.strictSame(readWorkload(t.testdir({ 'a.json': list })).steps, [

@@ -164,7 +164,7 @@ t.test("a release file is installed without the operator's Deployment, and with 
   t.strictSame({ skipped, env }, { skipped: ['Deployment manager', 'Certificate serving'], env: { OWN: 'here', WATCH_NAMESPACE: 'here' } })
 })
 
-t.test("a kubebuilder project's Deployment determines which variables are set to the namespace", async t => {
+t.test('environment variables that hold the operator namespace are found in the Deployment of a kubebuilder project', async t => {
   t.strictSame(read({ rbac: 'project/config/rbac' }).env, { OWN: 'shop-system' })
 })
 

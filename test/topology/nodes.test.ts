@@ -34,7 +34,7 @@ t.test('added and removed nodes are applied on top of the configured node count'
   )
 })
 
-t.test('a new node gets the next number, or the first free one after the maximum', async t => {
+t.test('a new node gets the next number, or the lowest free one if the maximum is taken', async t => {
   const all = Array.from({ length: 254 }, (_, index) => `worker-${index + 1}`)
   const cases = [
     [[], 'worker-1'],
@@ -45,7 +45,7 @@ t.test('a new node gets the next number, or the first free one after the maximum
   for (const [taken, name] of cases) t.equal(nextNodeName(threeNodes, taken), name)
 })
 
-t.test('adding and removing nodes changes the spec of no remaining actor except the network actor `root/fabric`', async t => {
+t.test('when nodes are added or removed, the network actor `root/fabric` is the only existing actor whose spec changes', async t => {
   const argsOf = (nodeChanges: NodeChanges) =>
     new Map(
       buildTopology({ ...defaultClusterConfig, nodes: 12, zones: ['a', 'b'] }, { ...simulatedEnvironment, hasThreads: true, nodeChanges })

@@ -94,7 +94,7 @@ t.test("a rule violation in an invariant is reported with the invariant's name",
     )
 })
 
-t.test('messages are copied, and each actor incarnation has its own module instance', async t => {
+t.test('actors share neither message objects nor module-level variables', async t => {
   const system = await loadSource(`${actorsImport}
     const next = (count => () => ++count)(0)
     const server = { init() { next() }, on: { add(ctx, state, list) { list.push(next()); return list } } }

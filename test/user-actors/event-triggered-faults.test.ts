@@ -119,7 +119,7 @@ t.test('the description of a run lists the changes to published state, and the s
   )
 })
 
-t.test('the failure of a duplicated request is never definite, because its copy may take effect', async t => {
+t.test('a rejected request is reported as possibly applied if a fault duplicated it', async t => {
   const system = await loadSource(`${actorsImport}
     const server = { init: () => ({ calls: 0 }), on: { put: (ctx, state) => (state.calls++ === 0 ? refuse('not yet') : ctx.log('done')) } }
     function* call(ctx) { yield* sleep(100); ctx.log((yield* ask('a/server', 50, 'put')).error.definite) }

@@ -47,7 +47,7 @@ const announcer = (savesFirst: boolean): string => `${actorsImport}
 const sim = (...args: string[]) => runNode([command, 'sim', ...args])
 const withoutTimes = (text: string): string => text.replace(/ in [\d.]+m?s$/gm, '')
 
-t.test('abstract states ignore absolute values and actor names, but not how the actors compare', t => {
+t.test('the search distinguishes states by how values compare between actors, not by exact numbers or actor names', t => {
   const stateOf = (...actors: object[]): string => {
     const states = new AbstractStates(new Map(actors.map((_, at) => [`n${at}/raft`, 'raft'])))
     for (const [at, facts] of actors.entries()) for (const [name, value] of Object.entries(facts)) states.set(`n${at}/raft`, name, value)
@@ -103,35 +103,35 @@ t.test('the guided search injects only the allowed kinds of fault, and each run 
   t.end()
 })
 
+t.test('the guided search reproducibly finds and shrinks a bug that needs a crash in the middle of a handler', { timeout }, async t => {
+  const file = writeSystemFile(announcer(false))
+  t.equal((await sim(file, '--seeds', '50', '--search', '0')).code, 0, 'unguided seeds miss the bug')
+  const [one, three] = [await sim(file, '--seeds', '50', '--jobs', '1'), await sim(file, '--seeds', '50', '--jobs', '3')]
+  t.equal(one.code, 1)
+  t.equal(withoutTimes(three.stdout), withoutTimes(one.stdout))
+  t.match(one.stdout, /fault: a crashes (right after it sends hear|just before it saves)/)
+  const [, flags] = /repeat it: .* (--seed \d+ --strikes none --steps [^,\s]+(?:,[^,\s]+)?)\n/.exec(one.stdout)
+  const again = await sim(file, ...flags.split(' '))
+  const violationIn = (text: string) => /violated at .*\n.*\n.*\n/.exec(text)[0]
+  t.strictSame([again.code, violationIn(again.stdout)], [1, violationIn(one.stdout)])
+  const fixed = await sim(writeSystemFile(announcer(true)), ...flags.split(' '))
+  t.match(fixed, { code: 0, stdout: /To check a fix, search again/ })
+})
+
 t.test(
-  'a bug that needs a crash in the middle of a handler is found, shrunk to at most two faults, and reported identically on any number of cores',
+  'when the guided search finds a bug, the JSON output still lists every seed, and JUnit reports the failure',
   { timeout },
   async t => {
     const file = writeSystemFile(announcer(false))
-    t.equal((await sim(file, '--seeds', '50', '--search', '0')).code, 0, 'unguided seeds miss the bug')
-    const [one, three] = [await sim(file, '--seeds', '50', '--jobs', '1'), await sim(file, '--seeds', '50', '--jobs', '3')]
-    t.equal(one.code, 1)
-    t.equal(withoutTimes(three.stdout), withoutTimes(one.stdout))
-    t.match(one.stdout, /fault: a crashes (right after it sends hear|just before it saves)/)
-    const [, flags] = /repeat it: .* (--seed \d+ --strikes none --steps [^,\s]+(?:,[^,\s]+)?)\n/.exec(one.stdout)
-    const again = await sim(file, ...flags.split(' '))
-    const violationIn = (text: string) => /violated at .*\n.*\n.*\n/.exec(text)[0]
-    t.strictSame([again.code, violationIn(again.stdout)], [1, violationIn(one.stdout)])
-    const fixed = await sim(writeSystemFile(announcer(true)), ...flags.split(' '))
-    t.match(fixed, { code: 0, stdout: /To check a fix, search again/ })
+    const junit = join(dirname(file), 'junit.xml')
+    const { code, stdout } = await sim(file, '--seeds', '220', '-o', 'json', '--junit', junit)
+    const { ok, workloads, shrunk, search } = JSON.parse(stdout)
+    t.strictSame([code, ok, search.ok, workloads[0].results.length, shrunk.length], [1, false, false, 220, 1])
+    t.match(shrunk[0].repeat, /--steps /)
+    t.notMatch(stdout, /"ran"/)
+    t.match(readFileSync(junit, 'utf8'), /name="guided search"[^>]*>\s*<failure message="always: agree"/)
   }
 )
-
-t.test('when the guided search fails, the JSON output still lists every seed, and JUnit reports the failure', { timeout }, async t => {
-  const file = writeSystemFile(announcer(false))
-  const junit = join(dirname(file), 'junit.xml')
-  const { code, stdout } = await sim(file, '--seeds', '220', '-o', 'json', '--junit', junit)
-  const { ok, workloads, shrunk, search } = JSON.parse(stdout)
-  t.strictSame([code, ok, search.ok, workloads[0].results.length, shrunk.length], [1, false, false, 220, 1])
-  t.match(shrunk[0].repeat, /--steps /)
-  t.notMatch(stdout, /"ran"/)
-  t.match(readFileSync(junit, 'utf8'), /name="guided search"[^>]*>\s*<failure message="always: agree"/)
-})
 
 t.test('a passing search reports its coverage, and says that it is not a proof', { timeout }, async t => {
   const { code, stdout } = await sim(writeSystemFile(announcer(true)), '--seeds', '30')

@@ -11,7 +11,7 @@ import { loadSource, registerSource, simulateSeed } from './fixture-run-user-fil
 const seeds = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1)
 const crashes = ['kill', 'fail-disk', 'fill-disk', 'slow-disk']
 
-t.test('saved state survives crashes across several segments, and the loss of unsaved state is detected', async t => {
+t.test('a simulation with crashes passes if the actor saves its state, and fails on some seeds otherwise', async t => {
   const failing = async (saves: boolean): Promise<number[]> => {
     const system = await loadSource(registerSource({ saves, faults: crashes, padding: 20_000 }))
     return seeds(12).filter(seed => simulateSeed(system, seed).verdict.failure !== undefined)

@@ -6,7 +6,7 @@ import { RemovedMembers } from '../../lib/workloads/store/removed-members.js'
 
 const membershipLog = (address: string, fields: Record<string, string>) => ({ atUs: 0, address, event: 'membership changed', fields })
 
-t.test('a removed member may lead until it or a majority of the remaining voters applies the removal', async t => {
+t.test('the checker allows a removed member to lead until a majority of the remaining voters has applied the removal', async t => {
   const removals = new RemovedMembers()
   const voters = ['a', 'b', 'c']
   t.notOk(removals.isBarredFromLeading('d', voters), 'a member that was not removed may lead')
@@ -26,7 +26,7 @@ t.test('the checker treats a member that applied its own removal as barred from 
   t.ok(removals.isBarredFromLeading('d', ['a', 'b', 'c']))
 })
 
-t.test('leaving a joint configuration removes all outgoing members', async t => {
+t.test('the checker treats all outgoing members as removed when joint consensus ends', async t => {
   const removals = new RemovedMembers()
   removals.handleLogRecord(membershipLog('e', { kind: 'leave', gone: 'a b' }))
   removals.handleLogRecord(membershipLog('f', { kind: 'promote', member: 'e' }))

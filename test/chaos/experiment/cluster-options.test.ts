@@ -20,7 +20,7 @@ t.test('every option accepts its default, and rejects a value of another type', 
   t.equal(read({ seed: 7 }).seed, 7)
 })
 
-t.test('options that reach the host need consent, which the dashboard and the simulator do not give', async t => {
+t.test('options that access the host are rejected without permission, and always in the dashboard and the simulator', async t => {
   const hostOptions = {
     mounts: ['a:/a'],
     allowHostPorts: [5432],

@@ -20,7 +20,7 @@ t.test('an experiment from the dashboard can use only the files sent with it, an
   t.equal(readSubmittedExperiment({ text: `manifests: a.yaml\n${steps}`, files }).manifests.length, 1)
 })
 
-t.test('an experiment with cluster options runs in the current cluster only if that meets them', async t => {
+t.test('an experiment from the dashboard is rejected if it needs more nodes or zones than the cluster has', async t => {
   const guest = (cluster: string, actual = {}) =>
     adaptToSharedCluster(
       readSubmittedExperiment({ text: `${cluster}\n${steps}` }),

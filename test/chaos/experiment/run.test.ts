@@ -52,7 +52,7 @@ eventually: [{ get: deployment/web, healthy: true }]`)
   t.ok(report.probes[0].calls >= 15, `the probe made at least 15 calls (got ${report.probes[0].calls})`)
 })
 
-t.test('a patch in the last step has time to break what the final conditions check', async t => {
+t.test('the final conditions detect a delayed failure caused by the last step', async t => {
   const report = await runExperiment(`${smallCluster}manifests:
   - { apiVersion: v1, kind: Pod, metadata: { name: web }, spec: { containers: [{ name: web, image: nginx }] } }
 steps: [{ patch: pod/web, with: { spec: { activeDeadlineSeconds: 1 } } }]
@@ -116,7 +116,7 @@ t.test('a seed gives the same run with and without tracing', async t => {
   t.not((await runExperiment(text, { seed: 2 })).hash, first.hash)
 })
 
-t.test('each example experiment states a question and an answer, and passes in the simulator (run only by `test:long`)', async t => {
+t.test('each example experiment states a question and an answer, and passes when `test:long` simulates it', async t => {
   const names = readdirSync(folder).filter(name => name.endsWith('.yaml'))
   t.equal(names.length, 10)
   for (const name of names) {
@@ -129,7 +129,7 @@ t.test('each example experiment states a question and an answer, and passes in t
   }
 })
 
-t.test('an experiment that injects a fault and observes nothing has no verdict', async t => {
+t.test('an experiment that injects a fault but checks nothing ends with an error', async t => {
   const { result, errors } = await runExperiment(`${smallCluster}steps: [{ fault: { action: kill, targets: [worker-1] } }]`)
   t.equal(result, 'error')
   t.match(errors[0], /^nothing was checked/)

@@ -68,7 +68,7 @@ t.test('a probe warns if it could not keep its rate', async t => {
   t.match(stats.report().warnings[0], /^only 6 of 20 calls were started/)
 })
 
-t.test('by default a probe calls from a fault-free node, and warns when it skips a node that is faulty but still up', async t => {
+t.test('by default a probe calls from a healthy node, and warns if it skips a running node', async t => {
   const nodes = (first: object) => ['a', 'b', 'c'].map(name => ({ name, isRunning: true, ...(name === 'a' && first) }))
   t.strictSame(chooseCallerNode(undefined, nodes({ isRunning: false }), []), { node: 'b', warnings: [] })
   t.match(chooseCallerNode(undefined, nodes({ isProxyDown: true }), []), { node: /^b$/, warnings: [/node: a/] })
@@ -111,7 +111,7 @@ const podOn = (nodeName: string, containers: object[] = []) =>
     status: { phase: 'Running' }
   }) as unknown as Pod
 
-t.test('a lookup without a response counts as a timeout in the latency', async t => {
+t.test('an unanswered DNS lookup reports the timeout as its latency', async t => {
   const client = {
     sockets: 'sockets' as ClientSockets,
     address: '127.0.0.1',

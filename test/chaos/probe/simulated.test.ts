@@ -47,7 +47,7 @@ t.test('a node that cannot reach the API keeps calling an endpoint that was remo
   t.strictSame(problemsOf(await runExperiment(probes, steps)), [])
 })
 
-t.test('a rollout needs preStop and a readiness probe to pass without warnings about its pods', { skip: skipUnlessLong }, async t => {
+t.test('a probe warns if a rollout starts pods without a readiness probe', { skip: skipUnlessLong }, async t => {
   const steps = [{ patch: 'daemonset/web', with: { spec: { template: { metadata: { labels: { version: 'two' } } } } } }, { wait: '5s' }]
   const lifecycle = { preStop: { sleep: { seconds: 1 } } }
   t.match(
@@ -69,7 +69,7 @@ t.test('a probe option that the simulator does not support gives an error or a w
   t.match((await runExperiment([{ ...webProbe, body: 'hello' }], steps)).warnings[0], /did not check the port, path, status or body/)
 })
 
-t.test('a probe with a single call has no verdict, and a fault without any call gives a warning in the JUnit report', async t => {
+t.test('a probe that makes only one call ends with an error, and warns about the fault it missed', async t => {
   const steps = [{ fault: { action: 'partition', targets: ['worker-1'], for: '1s' } }, { wait: '1s' }]
   const report = await runExperiment([{ ...webProbe, ...mostSucceed, every: '10s' }], steps)
   t.match(report, { result: 'error', errors: [/before its second call/] })

@@ -28,42 +28,37 @@ t.test('a seed generates the same faults regardless of the leader and of actors 
   t.strictNotSame(planOf(status, 6), planOf(status, 5))
 })
 
-t.test(
-  'a long fault plan covers every fault kind, machine and component except `root/fabric`, and never overlaps the same fault on one target',
-  async t => {
-    const plan = planOf(status, 1, 3_600_000)
-    for (const kind of liveFaultKinds) t.ok(plan.filter(fault => fault.kind === kind).length > 20, kind)
-    const targetNames = new Set(plan.flatMap(({ fault }) => fault?.targets.slice(0, 1) ?? []))
-    const controllers = [...targetNames].filter(name => findController(name.split('/')[1]) !== undefined)
-    t.equal(controllers.length, 6, 'six existing controllers are targeted')
-    t.strictSame(
-      [...targetNames].filter(name => !controllers.includes(name)).sort(),
-      [...status.machines.map(({ name }) => name), ...status.actors.map(({ address }) => address), 'root/kubelet-2-9']
-        .filter(name => name !== 'root/fabric')
-        .sort()
-    )
-    const timedFaults = plan.filter(({ lastsMs }) => lastsMs > 0)
-    const faultKeyOf = ({ kind, fault }) => `${fault?.action ?? kind} ${fault?.targets[0]}`
-    const overlaps = (first, other) =>
-      other.atMs < first.atMs + first.lastsMs && other.pod === undefined && faultKeyOf(other) === faultKeyOf(first)
-    t.strictSame(
-      timedFaults.filter((one, at) => timedFaults.slice(at + 1, at + 20).some(other => overlaps(one, other))),
-      []
-    )
-    const faults = plan.flatMap(({ fault, pod }) =>
-      fault ? [readFault(pod === undefined ? fault : { ...fault, targets: ['pod/a'] })] : []
-    )
-    t.strictSame(
-      [...new Set(faults.map(({ action }) => action))].sort(),
-      catalogue.flatMap(({ name, endsFaults }) => (endsFaults ? [] : [name])).sort(),
-      'every fault in the catalogue is generated in a valid form (required options must be declared in its catalogue entry)'
-    )
-    t.ok(
-      timedFaults.every(({ fault, clock, lastsMs }) => fault?.forMs === lastsMs || clock?.end !== undefined),
-      'every fault with a duration has an end'
-    )
-  }
-)
+t.test('a long fault plan covers every fault kind and eligible target, without overlapping duplicates', async t => {
+  const plan = planOf(status, 1, 3_600_000)
+  for (const kind of liveFaultKinds) t.ok(plan.filter(fault => fault.kind === kind).length > 20, kind)
+  const targetNames = new Set(plan.flatMap(({ fault }) => fault?.targets.slice(0, 1) ?? []))
+  const controllers = [...targetNames].filter(name => findController(name.split('/')[1]) !== undefined)
+  t.equal(controllers.length, 6, 'six existing controllers are targeted')
+  t.strictSame(
+    [...targetNames].filter(name => !controllers.includes(name)).sort(),
+    [...status.machines.map(({ name }) => name), ...status.actors.map(({ address }) => address), 'root/kubelet-2-9']
+      .filter(name => name !== 'root/fabric')
+      .sort()
+  )
+  const timedFaults = plan.filter(({ lastsMs }) => lastsMs > 0)
+  const faultKeyOf = ({ kind, fault }) => `${fault?.action ?? kind} ${fault?.targets[0]}`
+  const overlaps = (first, other) =>
+    other.atMs < first.atMs + first.lastsMs && other.pod === undefined && faultKeyOf(other) === faultKeyOf(first)
+  t.strictSame(
+    timedFaults.filter((one, at) => timedFaults.slice(at + 1, at + 20).some(other => overlaps(one, other))),
+    []
+  )
+  const faults = plan.flatMap(({ fault, pod }) => (fault ? [readFault(pod === undefined ? fault : { ...fault, targets: ['pod/a'] })] : []))
+  t.strictSame(
+    [...new Set(faults.map(({ action }) => action))].sort(),
+    catalogue.flatMap(({ name, endsFaults }) => (endsFaults ? [] : [name])).sort(),
+    'every fault in the catalogue is generated in a valid form (required options must be declared in its catalogue entry)'
+  )
+  t.ok(
+    timedFaults.every(({ fault, clock, lastsMs }) => fault?.forMs === lastsMs || clock?.end !== undefined),
+    'every fault with a duration has an end'
+  )
+})
 
 t.test('a fault that evicts pods needs a second node', async t => {
   const one = { ...status, actors: status.actors.filter(({ address }) => address !== 'worker-2/kubelet') }

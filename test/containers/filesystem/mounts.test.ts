@@ -30,7 +30,7 @@ function nodeWith(...modes: Propagation[]): { readonly node: Mount; readonly con
   return { node, containers }
 }
 
-t.test("mounts and unmounts propagate according to each copy's propagation mode", async t => {
+t.test("mounts and unmounts propagate according to each bind mount's propagation mode", async t => {
   const { node, containers } = nodeWith('private', 'slave', 'shared', 'shared')
   const [privateCopy, slave, peer, other] = containers as [Mount, Mount, Mount, Mount]
   const visibility = (name: string): string =>
@@ -57,7 +57,7 @@ t.test("mounts and unmounts propagate according to each copy's propagation mode"
   t.equal(visibility('equal'), '--x--', 'a propagated mount that has a submount is not unmounted')
 })
 
-t.test('a bind mount can include submounts or be read-only, and stops receiving mounts once released', async t => {
+t.test('a bind mount can include submounts, be read-only and stop its propagation', async t => {
   const { node } = nodeWith()
   const deep = Mount.of(filesystem('deep'))
   mountAtPath(deep, node, '/data/in')

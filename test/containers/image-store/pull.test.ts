@@ -171,7 +171,7 @@ t.test('concurrent pulls share one download, and images share common layers', { 
   t.strictSame([store.list().length, filesIn('blobs').length], [1, 2])
 })
 
-t.test('an aborted or killed pull leaves no image, and an image is no longer in use once the thread using it dies', { skip }, async t => {
+t.test('an interrupted pull leaves no image, and a terminated thread releases its image', { skip }, async t => {
   let onLayer: (() => void) | undefined
   const { host } = await mockRegistry(t, { 1: app }, ({ url }, response) => {
     if (url.includes(layer) && onLayer !== undefined) response.write('half', onLayer)
@@ -235,7 +235,7 @@ t.test("a registry behind a redirect gets its own token, and not the first regis
   }
 })
 
-t.test('a CDN gets a new signature and the range when a download resumes', { skip }, async t => {
+t.test('a CDN download resumes with a newly signed URL and a Range header', { skip }, async t => {
   const entries: string[] = []
   const cdn = await mockRegistry(t, { 1: app }, ({ url, headers }, response) => {
     if (url.includes('expired')) return response.writeHead(401).end()

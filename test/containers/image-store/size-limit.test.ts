@@ -16,7 +16,7 @@ t.test('KABUKI_IMAGE_CACHE_SIZE accepts sizes with units and rejects invalid val
   for (const text of ['0', '-1', 'big', '1X']) t.throws(() => parse(text), /expected a size/)
 })
 
-t.test('the least recently used image is evicted, but never one that is in use or was loaded from an archive', { skip }, async t => {
+t.test('the cache evicts the least recently used image, but keeps images in use and images from archives', { skip }, async t => {
   const tags = { a: sample(), b: sample(), c: sample(), d: sample(), e: sample() }
   const { host } = await mockRegistry(t, tags)
   const { store, folder, filesIn } = createTestStore(t, { env: { KABUKI_IMAGE_CACHE_SIZE: '50k' } })

@@ -143,7 +143,7 @@ t.test('Docker archives are loaded, and invalid Docker or OCI archives are rejec
   for (const archive of [Buffer.alloc(0), Buffer.from('text'), tarOf('bin/sh')]) await t.rejects(names(archive), /not an image archive/)
 })
 
-t.test('an image is removed with its last name, unless a container is using it', { skip }, async t => {
+t.test("removing an image's last name deletes its files, unless a container is using it", { skip }, async t => {
   const { store, filesIn } = createTestStore(t)
   const [first, second] = [imageOf([tarOf('first')]), imageOf([tarOf('second')])]
   for (const name of ['a:1', 'b:1']) await store.load(chunksOf(layoutOf(first, name)))

@@ -6,7 +6,7 @@ import t from 'tap'
 import { ModuleListeners } from '../../../lib/containers/js-module/node/listeners.js'
 import { AddressTable, addressTableBytes } from '../../../lib/io/network/address-table.js'
 
-t.test("a module's server on a pod's IPv6 address binds the mapped address, and all servers close with the container", async t => {
+t.test("a module's servers bind to loopback in place of the pod's IPv6 address, and close with the container", async t => {
   const { listen } = net.Server.prototype
   const { bind } = dgram.Socket.prototype
   t.teardown(() => [Object.assign(net.Server.prototype, { listen }), Object.assign(dgram.Socket.prototype, { bind })])

@@ -41,7 +41,7 @@ t.test("a pod can change a host program's command, arguments and environment onl
   }
 })
 
-t.test("PORT refers to the port in the pod's PORT variable, or else to its first port", async t => {
+t.test("a program's main port is the pod's PORT variable, or else its first container port", async t => {
   const ports = [8080, 9090].map(containerPort => ({ containerPort, protocol: 'TCP' }))
   const cases: [Record<string, string>, number[]][] = [
     [{}, [8080, 9090]],

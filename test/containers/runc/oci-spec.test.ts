@@ -70,7 +70,7 @@ t.test('the process spec combines the settings of the image and the container', 
   for (const [name, overrides, field, expected] of rows) t.strictSame(build(overrides).spec.process[field], expected, name)
 })
 
-t.test('withheld capabilities and users are reported as Events', async t => {
+t.test('an Event is reported if a container cannot get its requested capabilities or user', async t => {
   const all = { privileges: privileges('KILL', 'NET_RAW', 'NET_ADMIN', 'SYS_ADMIN', 'SYS_PTRACE') }
   const rows: readonly [Overrides, string, string][] = [
     [{}, 'CAP_KILL', ''],

@@ -84,7 +84,7 @@ t.test('hostPath types are checked, and the OrCreate types create the path', { s
   t.throws(provide('/c/d/e', 'Socket'), /is not a socket file/)
 })
 
-t.test('a tree with non-UTF-8 names that is deeper than the path limit is removed', { skip }, async t => {
+t.test('a directory can be removed despite non-UTF-8 names and overlong paths', { skip }, async t => {
   const { volume, outside, assertUntouched } = folders(t)
   fs.symlinkSync(outside, Buffer.concat([Buffer.from(`${volume}/a/`), Buffer.of(0xff)]))
   for (let level = 0; level < 1100; level++) {
@@ -121,7 +121,7 @@ t.test('operations stay inside the volume while a directory is repeatedly swappe
   assertUntouched()
 })
 
-t.test("a stand-in's host path still refers to the original directory after a symlink takes that directory's place", { skip }, async t => {
+t.test("replacing a directory with a symlink does not redirect a stand-in's writes", { skip }, async t => {
   const { volume, outside, assertUntouched } = folders(t)
   const at = (openSharedTree(volume, Date.now).root.entries.get('a') as HostDirectory).pathOf('written')
   fs.renameSync(`${volume}/a`, `${volume}/moved`)
@@ -141,7 +141,7 @@ t.test('projected files are replaced atomically through the ..data symlink', { s
   t.strictSame([fs.readlinkSync(`${at}/in`), fs.readFileSync(`${at}/in/side`, 'utf8')], ['..data/in', '4'])
 })
 
-t.test('an unmapped fsGroup is rejected, or ignored if the namespace has one ID', async t => {
+t.test('an unmapped fsGroup is ignored in a single-ID user namespace, and rejected otherwise', async t => {
   const volume = { name: 'a', files: {}, kept: true, group: 70_000 }
   t.throws(() => withMappedOwners(volume, { kind: 'subordinate', uids: 65_537, gids: 65_537 }), /fsGroup 70000 is outside .*subgid/)
   t.equal(withMappedOwners(volume, { kind: 'single', uids: 1, gids: 1 }).group, undefined)

@@ -87,34 +87,30 @@ t.test('a script that exceeds its memory limit is killed without affecting other
   t.strictSame(steady.exit, { code: 0 }, 'freed memory does not count towards the limit')
 })
 
-t.test(
-  'a script that recurses, forks or loops without limit either fails with a message or can be killed',
-  { skip: skipUnlessLong },
-  async t => {
-    const rows: [script: string, said: RegExp][] = [
-      ['f() { f; }; f', /maximum nesting level exceeded/],
-      ['x=x; echo $((x))', /recursion level exceeded/],
-      ['while :; do sleep 1000 & done', /can't fork: a container may have 512 processes/],
-      ['echo {1..99999999}', /braces may make 100000 words/],
-      [`echo ${'$('.repeat(500)}`, /nesting deeper than 200 levels/],
-      ['yes > /tmp/f', /No space left on device/],
-      ['touch $(printf "%0300d" 1)', /File name too long/]
-    ]
-    for (const [script, expected] of rows) {
-      const { stderr, exit } = await shell.runToExit(['bash', '-c', script])
-      t.match(stderr, expected)
-      t.not(exit?.code, 0)
-    }
-    for (const script of ['while :; do :; done', 'awk "BEGIN { for (;;); }"', 'echo | sed ":a; ba"', 'cat /dev/zero > /dev/null']) {
-      const id = await shell.startScript(`echo up; ${script}`)
-      await shell.until(id, ({ stdout }) => stdout === 'up\n')
-      await shell.port.askOrThrow('signal', { id, signal: 'SIGKILL' })
-      t.equal((await shell.until(id, ({ exit }) => exit !== undefined)).exit?.code, 137, script)
-    }
-    const hard = `x=${'a'.repeat(60)}; echo $x | grep -E '(a*)*b'; case $x in ${'*a'.repeat(25)}b) ;; *) echo over;; esac`
-    t.equal((await shell.runToExit(hard)).stdout, 'over\n', 'no pattern takes exponential time')
+t.test('a runaway script fails with an error or can be killed', { skip: skipUnlessLong }, async t => {
+  const rows: [script: string, said: RegExp][] = [
+    ['f() { f; }; f', /maximum nesting level exceeded/],
+    ['x=x; echo $((x))', /recursion level exceeded/],
+    ['while :; do sleep 1000 & done', /can't fork: a container may have 512 processes/],
+    ['echo {1..99999999}', /braces may make 100000 words/],
+    [`echo ${'$('.repeat(500)}`, /nesting deeper than 200 levels/],
+    ['yes > /tmp/f', /No space left on device/],
+    ['touch $(printf "%0300d" 1)', /File name too long/]
+  ]
+  for (const [script, expected] of rows) {
+    const { stderr, exit } = await shell.runToExit(['bash', '-c', script])
+    t.match(stderr, expected)
+    t.not(exit?.code, 0)
   }
-)
+  for (const script of ['while :; do :; done', 'awk "BEGIN { for (;;); }"', 'echo | sed ":a; ba"', 'cat /dev/zero > /dev/null']) {
+    const id = await shell.startScript(`echo up; ${script}`)
+    await shell.until(id, ({ stdout }) => stdout === 'up\n')
+    await shell.port.askOrThrow('signal', { id, signal: 'SIGKILL' })
+    t.equal((await shell.until(id, ({ exit }) => exit !== undefined)).exit?.code, 137, script)
+  }
+  const hard = `x=${'a'.repeat(60)}; echo $x | grep -E '(a*)*b'; case $x in ${'*a'.repeat(25)}b) ;; *) echo over;; esac`
+  t.equal((await shell.runToExit(hard)).stdout, 'over\n', 'no pattern takes exponential time')
+})
 
 t.test('a filesystem in memory has a bounded number of files', async t => {
   const tree = new FileTree(1, () => 0)

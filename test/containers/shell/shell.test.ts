@@ -179,7 +179,7 @@ t.test('scripts produce the expected output and exit codes', async t => {
   }
 })
 
-t.test('commands run as a non-root user, and wait for input while stdin is open', async t => {
+t.test('commands run as the given user, and sh and cat wait for input while stdin is open', async t => {
   const user = { uid: 1000, gid: 3000, groups: [2000], podIp: '127.0.0.1' }
   const cases: [string, string, number][] = [
     ['ip -4 addr show eth0 | grep -o "inet [0-9.]*"; ip route', 'inet 127.0.0.1\ndefault via 127.0.0.1 dev eth0\n', 0],
@@ -201,7 +201,7 @@ t.test('commands run as a non-root user, and wait for input while stdin is open'
   }
 })
 
-t.test("a script can call the image's program through the actor that owns the shell", async t => {
+t.test("a script can run the image's program and get its exit code", async t => {
   const volume = { name: 'signs', files: {} }
   await shell.port.askOrThrow('volume', volume)
   const id = await shell.startScript(

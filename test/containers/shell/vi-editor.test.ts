@@ -33,7 +33,7 @@ t.test('vi commands edit the text', async t => {
   }
 })
 
-t.test('the write and quit commands ask to save and exit', async t => {
+t.test("the write and quit commands tell the editor's caller to save or exit", async t => {
   const cases: [keys: string, wish: object][] = [
     [':w\r', { write: { path: undefined, text: 'a\n' } }],
     [':w other\r', { write: { path: 'other', text: 'a\n' } }],

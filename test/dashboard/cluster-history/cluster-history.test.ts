@@ -140,7 +140,7 @@ t.test('a full history evicts its oldest records and keeps the later state compl
   t.equal(history.actorAt('a/x', history.sinceUs)?.state, 'running')
 })
 
-t.test('past states are limited, but current states are never evicted', async t => {
+t.test('a full history evicts old versions of an object, but never its current version', async t => {
   const history = new ClusterHistory()
   const versions = Array.from({ length: statesMax * 2 }, (_, index) => pod(index, index + 1, `web-${index % 10}`))
   for (let first = 0; first < versions.length; first += 10_000) history.add(versions.slice(first, first + 10_000))

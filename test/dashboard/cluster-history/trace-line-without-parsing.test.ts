@@ -36,7 +36,7 @@ t.test('a trace line has the stored object and its revision, without managed fie
   }
 })
 
-t.test('formatting a trace line without parsing is refused for Secrets and for values that an apiserver did not write', async t => {
+t.test('formatObjectLine returns undefined for Secrets and for values in an unexpected format', async t => {
   const others = [
     object({ name: 'a' }, { data: { password: 'eA==' } }, 'Secret'),
     '{"a":1}',

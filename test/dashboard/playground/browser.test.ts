@@ -183,7 +183,7 @@ t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * tim
     t.strictSame([...errors, ...other.faults], [])
   })
 
-  await t.test('on a phone, the tour appears below the ring and does not reopen after being skipped', async t => {
+  await t.test('on a phone, the tour appears below the Raft diagram and stays closed once skipped', async t => {
     const { page, faults: errors } = await open(t, '', address, phone)
     await page.getByRole('button', { name: 'Cut its power' }).waitFor()
     const [ring, tour] = [await page.locator('.ring').boundingBox(), await page.locator('.tour').boundingBox()]

@@ -152,26 +152,23 @@ t.test('machines can be partitioned, slowed down and healed', async t => {
   t.equal(history.actorAt('control-1/store', upUs)?.state, 'running')
 })
 
-t.test(
-  'a fault on `store:leader` waits for the election and expires in virtual time, and a fault is recorded before its effects',
-  async t => {
-    const { playground, history, records } = newPlayground()
-    t.hasStrict(awaitResult(playground, playground.perform({ action: 'kill', targets: ['store:leader'], forMs: 1_000 })), { ok: true })
-    playground.run(playground.nowUs + 0.9 * second)
-    const [leader] = leadersOf(records)
-    t.hasStrict(
-      records.find(({ what }) => what === 'deed'),
-      { text: `You kill ${leader}`, targets: [leader] }
-    )
-    t.equal(history.actorAt(leader, playground.nowUs)?.state, 'down')
-    playground.run(playground.nowUs + 0.3 * second)
-    t.equal(history.actorAt(leader, playground.nowUs)?.state, 'running')
+t.test('a timed kill of `store:leader` waits until there is a leader, and ends after its duration', async t => {
+  const { playground, history, records } = newPlayground()
+  t.hasStrict(awaitResult(playground, playground.perform({ action: 'kill', targets: ['store:leader'], forMs: 1_000 })), { ok: true })
+  playground.run(playground.nowUs + 0.9 * second)
+  const [leader] = leadersOf(records)
+  t.hasStrict(
+    records.find(({ what }) => what === 'deed'),
+    { text: `You kill ${leader}`, targets: [leader] }
+  )
+  t.equal(history.actorAt(leader, playground.nowUs)?.state, 'down')
+  playground.run(playground.nowUs + 0.3 * second)
+  t.equal(history.actorAt(leader, playground.nowUs)?.state, 'running')
 
-    const from = records.length
-    playground.perform({ action: 'pause', targets: ['scheduler'] })
-    t.hasStrict(records.slice(from), [{ what: 'deed' }, { what: 'actor', state: 'paused' }])
-  }
-)
+  const from = records.length
+  playground.perform({ action: 'pause', targets: ['scheduler'] })
+  t.hasStrict(records.slice(from), [{ what: 'deed' }, { what: 'actor', state: 'paused' }])
+})
 
 t.test('an invalid action is rejected and not recorded', async t => {
   const { playground, records } = newPlayground()
@@ -208,7 +205,7 @@ t.test('the same seed and actions give the same records, however often the run p
   t.not(other.playground.hash, once.playground.hash)
 })
 
-t.test('an action that waits for a matching message gives the same run as that action scheduled at the time of the match', async t => {
+t.test('an action gives the same run whether a message triggers it or it is scheduled for that time', async t => {
   const kill = { action: 'kill', targets: ['control-0/scheduler'] }
   const words = 'scheduler POST bind'
   const planned = [
@@ -328,7 +325,7 @@ t.test('the first election and elections caused by the user play in slow motion'
   t.equal(session.speeds[4], defaultSpeed)
 })
 
-t.test('pausing keeps the automatic speed changes, and choosing a speed disables them', async t => {
+t.test('automatic speed changes continue after a pause, but stop once the user chooses a speed', async t => {
   const session = newSession({ seed: 7, deeds: [] })
   t.ok(session.until(() => session.speeds.length > 0))
   const [first] = session.speeds
@@ -355,7 +352,7 @@ t.test('the player reaches the time in a link even if nothing happens just befor
   }
 })
 
-t.test('the simulation waits while the listener does not acknowledge batches', async t => {
+t.test('the simulation waits for its listener to acknowledge batches of records', async t => {
   const batches = []
   const stalledListener = {
     onBatch: records => batches.push(records),

@@ -158,7 +158,7 @@ t.test('dropping a vote leaves the term without a leader, and the link replays t
   t.equal(play(deeds, 1500 * ms).playground.hash, playground.hash)
 })
 
-t.test('a forced timeout does not disrupt a healthy leader, and is rejected for a member without a timer', async t => {
+t.test('only a running follower can be forced to time out, and a healthy leader stays leader', async t => {
   const { playground, history } = play([], 300 * ms)
   const rows = [
     [{ action: 'timeout', targets: [c1, c0] }, /control-0\/store is the leader/],

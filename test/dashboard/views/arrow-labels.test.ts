@@ -20,7 +20,7 @@ t.test('a message has a list of labels from longest to shortest', async t => {
   for (const [fields, names] of cases) t.strictSame(messageLabelsOf(message('a/x', 'b/y', fields)), names)
 })
 
-t.test('a list response is labelled after its request', async t => {
+t.test('the label of a list response has the name of its request and the item count', async t => {
   const request = message('b/y', 'a/x', { kind: 'ask', type: 'listeners', text: '' })
   const cases = [
     [summarizeMessage([{}, {}, {}]), request, ['listeners: 3 items', 'listeners']],
@@ -35,7 +35,7 @@ t.test('a list response is labelled after its request', async t => {
 const area = { box: { x1: 0, y1: 0, x2: 400, y2: 200 }, ys: [0, 200], widthOf: text => text.length * 6 }
 const downArrow = (x, names, overrides = {}) => ({ x1: x, y1: 0, x2: x, y2: 200, names, isResponse: false, ...overrides })
 
-t.test('a request is labelled left of its response, horizontally if there is space and otherwise along the arrow', async t => {
+t.test('request labels go left of the arrow, response labels go right, and crowded labels run along it', async t => {
   const [requestLabel, responseLabel] = placeLabels(
     [downArrow(200, ['acquire']), downArrow(201, ['token 1'], { y1: 200, y2: 0, isResponse: true })],
     area

@@ -67,7 +67,7 @@ t.test('when lanes run short, the least active actors are merged per machine and
   t.equal(few.find(({ key }) => key === othersKey).actors.length, 996)
 })
 
-t.test('many actors of one kind share a lane, even if some could have their own', async t => {
+t.test('a thousand kubelets share one lane, except those that are pinned or unusually busy', async t => {
   const kubelets = Object.fromEntries(Array.from({ length: 1000 }, (_, index) => [`c0/api w${index}/kubelet`, 30 + (index % 7)]))
   const lanes = assignLanes(messageCounts({ ...kubelets, 'c0/api c0/scheduler': 2, 'c0/api w7/kubelet': 900 }), new Set(['w5/kubelet']), 12)
   t.strictSame(lanes.map(({ key }) => key).sort(), ['c0/api', 'c0/scheduler', othersKey, 'w5/kubelet', 'w7/kubelet'])

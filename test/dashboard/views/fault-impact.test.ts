@@ -60,7 +60,7 @@ t.test('the impact report for a killed leader gives the time to detection, a new
   t.ok(isSettled(impact))
 })
 
-t.test('the impact report says when a fault was followed by no detection, new leader, successful write or recovery', async t => {
+t.test('the impact report lists the recovery milestones that were never reached', async t => {
   const impact = impactOf(election.slice(0, 1), null, kill, rejected)
   t.strictSame(reportLines(impact, ['kill-1']), [
     'not noticed: there was no election, and no node or workload was marked',
@@ -73,13 +73,13 @@ t.test('the impact report says when a fault was followed by no detection, new le
   t.notOk(isSettled(impact))
 })
 
-t.test('recovery is dated after both the last problem and the end of the fault', async t => {
+t.test('the cluster counts as recovered only once the fault and all problems have ended', async t => {
   t.equal(impactOf([...election, restart, web(faultUs + 900 * ms, 0), web(faultUs + 950 * ms, 1)]).recoveredUs, faultUs + 950 * ms)
   t.equal(impactOf([], faultUs + 700 * ms).recoveredUs, faultUs + 700 * ms)
   t.equal(impactOf([], null).recoveredUs, undefined)
 })
 
-t.test('problems that already existed count against recovery in the report for `heal`, but not in the report for a fault', async t => {
+t.test('a pre-existing problem is ignored when judging recovery after a fault, but not after `heal`', async t => {
   const records = [web(9, 0), ...election, restart]
   const lines = ['recovered after 300 ms', 'problems that began before the fault:', '  StatefulSet web: 0 of 1 ready']
   t.strictSame(verdictLines(impactOf(records), []), lines)
@@ -103,7 +103,7 @@ t.test('the report omits milestones that do not apply to the fault', async t => 
   t.strictSame(linesOf('pod/default/web-0', false), ['noticed after 20 ms'])
 })
 
-t.test('recovery is not reported while the stream lags behind the fault', async t => {
+t.test('recovery is not reported until the record stream reaches the time of the fault', async t => {
   const tracker = new FaultImpactTracker()
   tracker.add([...before, kill, message(faultUs + 5_000 * ms, {})])
   t.equal(tracker.impactOf(kill, faultUs, { isAffected: false }, faultUs - ms).recoveredUs, undefined)

@@ -10,7 +10,7 @@ function exchange(atUs: number, tookUs: number, text: string): TraceRecord[] {
   return [ask, message(atUs + tookUs, 'b/apiserver', 'a/x', 'answer', '', { cause: ask.id })]
 }
 
-t.test('latency is charted by request kind, and a response without a known request counts only as a message', t => {
+t.test('read and write latencies are charted separately, and unmatched responses are left out of both', t => {
   const records = [
     ...exchange(0, 1_000, 'GET /api/v1/pods'),
     ...exchange(second, 3_000, 'GET /api/v1/pods'),
@@ -32,7 +32,7 @@ t.test('latency is charted by request kind, and a response without a known reque
   t.end()
 })
 
-t.test('unrecorded messages are counted in the time range of their gap', t => {
+t.test('the count of unrecorded messages is spread over the gap in the recording', t => {
   const gap = { what: 'gap', sinceUs: second, atUs: 3 * second, messages: 400 } as const
   const [chart] = buildLoadCharts(historyFrom([message(5, 'a/x', 'b/y'), gap]), 0, 4 * second).charts
   t.equal(chart?.summary, '401 messages, 400 not recorded')

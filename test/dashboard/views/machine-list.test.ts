@@ -108,7 +108,7 @@ t.test('each machine is listed with its components, pods and problems', async t 
   t.strictSame(machineListAt(history, 0).control, [], 'the list is empty before any actor has started')
 })
 
-t.test('if all links of a machine are slow, only that machine reports them', async t => {
+t.test('if all links of a machine are slow, the problem is shown on that machine and not on its peers', async t => {
   const others = ['b', 'c', 'd']
   const slow = Object.fromEntries(
     others.flatMap(other => [
@@ -242,7 +242,7 @@ t.test('times, durations, lists and names are formatted for display', async t =>
   )
 })
 
-t.test('controllers are listed by name, and a stopped one only while its manager reports it as down', async t => {
+t.test('a stopped controller is listed only while the controller manager reports it as down', async t => {
   const controlActor = (name: string, kind: string, state = 'running', facts = {}) => ({
     ...actor(1, `control-0/${name}`, facts),
     actor: kind,

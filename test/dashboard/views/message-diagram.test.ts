@@ -56,7 +56,7 @@ t.test('the filter matches by topic, search terms and participant, and excludes 
   t.equal(compileMessageFilter({ topics: allTopics, text: '' })(message('a/store', 'a/store:disk')), false)
 })
 
-t.test('the participants are the senders, the receivers and up to three actors that died', async t => {
+t.test('the diagram includes senders and receivers, and adds dead actors unless more than three died', async t => {
   const exitNotification = message('a/x', 'c/z', { kind: 'down', type: '' })
   const parties = messages => [...countMessagesByActor(messages, 0, messages.length, () => true).keys()]
   t.strictSame(parties([message('a/x', 'b/y:disk'), exitNotification]), ['a/x', 'b/y'])

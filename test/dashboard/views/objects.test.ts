@@ -114,7 +114,7 @@ t.test('the latest Event provides the reason if no condition does', t => {
   t.end()
 })
 
-t.test('a Service lists the pods in its EndpointSlices and the selected pods that are in none', t => {
+t.test('a Service shows its pods, including those missing from its EndpointSlices', t => {
   const [a, b] = [pod('a'), pod('b')]
   const service = object('Service', 'web', { spec: { selector: { app: 'web' } } })
   const slice = {

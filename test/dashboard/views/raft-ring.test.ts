@@ -25,7 +25,7 @@ const election = [
   store(a, second + 1500, { role: 'leader', term: 2, leader: a, ...log(10, 9) })
 ]
 
-t.test('the Raft ring infers roles, votes and reasons from messages, and leaves timers and the terms of older entries unknown', async t => {
+t.test('the Raft view infers roles and votes from messages, but does not guess timers', async t => {
   const history = historyFrom(election)
   t.match(ringAt(history, 600_000), { headline: 'There is no leader: c2 is down, and the others are still waiting for its heartbeat.' })
   t.hasStrict(ringAt(history, second + 150), {
@@ -60,7 +60,7 @@ t.test('a denied vote shows its reason only if the reason is known', async t => 
   }
 })
 
-t.test('stepping back finds an election behind many heartbeats, and marks unrecorded contents', async t => {
+t.test('stepping back by election skips the heartbeats in between', async t => {
   const heartbeats = Array.from({ length: 300 }, (_, at) => raft(a, b, '', { sentUs: 2 * second + at * 200_000 }))
   const history = historyFrom(election, heartbeats)
   t.match(findAdjacentStep(history, history.untilUs, -1, 'message'), { text: /not recorded/, isRoutine: true })

@@ -202,7 +202,7 @@ t.test('the diagram of 100,000 records is built quickly and has only the latest 
   t.strictSame(buildSequence(history, { ...defaults, rowsMax: 200 }).rows.slice(-defaults.rowsMax), rows, 'earlier rows are added above')
 })
 
-t.test('only the latest of 100,000 state changes are compared', async t => {
+t.test('the diagram of 100,000 state changes computes diffs only for the most recent ones', async t => {
   let reads = 0
   const changes = Array.from({ length: 100_000 }, (_, n) =>
     actorState(n + 1, 'a', {

@@ -37,7 +37,7 @@ const watcherLines = (records: readonly TraceRecord[], us: number): string[] =>
     watchers.map(({ actor, filterText, behind }: Watcher) => `${actor} ${resource}${filterText && ` ${filterText}`} ${behind}`)
   )
 
-t.test('a watcher is behind only for changes that match its selectors', t => {
+t.test("a watcher's lag counts only changes that match its selectors", t => {
   const records: readonly TraceRecord[] = [
     openWatch(10, 'c0/scheduler', '/api/v1/pods?watch=true&resourceVersion=5'),
     openWatch(10, 'w1/kubelet', '/api/v1/pods?watch=true&fieldSelector=spec.nodeName%3Dw1&resourceVersion=5'),
@@ -53,7 +53,7 @@ t.test('a watcher is behind only for changes that match its selectors', t => {
   t.end()
 })
 
-t.test('a watch that predates the recording is taken from the list that the apiserver reports', t => {
+t.test('a watch opened before the recording began is listed when the apiserver reports it', t => {
   const existingWatch = (from: string, text: string): TraceRecord => ({ what: 'watch', atUs: 20, from, to: api, text, revision: 6 })
   const port = `${api}:http`
   const streamEvent = (atUs: number, revision: number) =>
@@ -169,7 +169,7 @@ t.test('closing one of several watches removes only that watch', t => {
   t.end()
 })
 
-t.test('a watcher is not behind for changes that it filters out', t => {
+t.test("a watcher's lag ignores changes excluded by a field selector or the garbage collector's filter", t => {
   const ownershipWatch = summarizeMessage({ method: 'GET', path: '/api/v1/pods?watch=true&resourceVersion=5', heads: 'tied' })
   const done = object('Pod', 'a', { spec: { nodeName: 'w1' }, status: { phase: 'Succeeded' } })
   const records: readonly TraceRecord[] = [
@@ -187,7 +187,7 @@ t.test('a watcher is not behind for changes that it filters out', t => {
   t.end()
 })
 
-t.test('the Watches view marks a kind as system-only unless the user has objects of it, a client watches it or a watcher is stuck', t => {
+t.test('a kind counts as a system kind unless it has user objects, an external watcher or a stuck watcher', t => {
   const clusterWide = { metadata: { namespace: undefined } }
   const cases = [
     ['pods', object('Pod', 'web'), false],

@@ -178,7 +178,7 @@ t.test('a server that comes back is reached again', async t => {
   t.equal((await harness.askOrThrow<{ state: string }[]>('state'))[0]?.state, 'ready')
 })
 
-t.test('a stream is bidirectional, and ends when the server finishes it or its owner closes it or exits', async t => {
+t.test('a bidirectional stream ends when the server finishes it, the client closes it, or the client exits', async t => {
   const { url, received } = await serve(insecure)
   const talk = (stream: number, text: string) => ({
     call: { stream, endpoint: url, method: '/t.S/Talk', message: bytes(text) },

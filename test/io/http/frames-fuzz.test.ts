@@ -212,7 +212,7 @@ t.test('a SPDY connection is closed on invalid or excessive input', async t => {
   }
 })
 
-t.test('a WebSocket client cannot make the server buffer unlimited pongs or resize messages', async t => {
+t.test('the server limits its buffers when a WebSocket client floods it with pings and terminal resizes', async t => {
   const wire = new FakeSocket()
   await overWebSocket(wire)
   wire.isClientReading = false

@@ -37,7 +37,7 @@ t.test('at a connection limit, the address with the most connections loses its o
   }
 })
 
-t.test('an authenticated connection only counts towards the total for its address', async t => {
+t.test('an authenticated connection is subject only to the limit on total connections per address', async t => {
   const { tracker, connect, ended } = setUp()
   const authenticated = [1, 2, 3, 4, 5, 6, 7].map(number => {
     const connection = connect(`a${number}`)

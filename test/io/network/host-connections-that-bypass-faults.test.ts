@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream'
 import t from 'tap'
 import { applyFaultsToHostClient } from '../../../lib/io/network/host-client-link-faults.js'
 
-t.test('a host connection that predates the first fault is reported as a bypass once it carries data', async t => {
+t.test('a host connection opened before the first fault is reported as bypassing faults once it carries data', async t => {
   const published: unknown[] = []
   let changed = (): void => undefined
   const routes = { hasFaults: false, to: () => (routes.hasFaults ? { out: { delayMs: 50 }, back: {} } : undefined) }

@@ -48,7 +48,7 @@ const addresses = ['127.0.0.1', 'localhost', 'LOCALHOST', '0.0.0.0', '::', '::1'
 addresses.push('::ffff:127.0.0.1', '::ffff:7f00:1', '0:0:0:0:0:FFFF:7F00:0001', '::ffff:0.0.0.0', '::127.0.0.1')
 const names = ['127.1', '2130706433', '0x7f000001', '0177.0.0.1', '127.000.000.001', '0', '', 'localhost.', '::1%lo', '[::1]']
 
-t.test('no spelling of the loopback address reaches a host program', { skip }, async t => {
+t.test('without allowsHost, a host program is unreachable through every form of the loopback address', { skip }, async t => {
   const target = await startHostProgram('127.0.0.1')
   const rows = [...addresses.map(spelling => [spelling, 'ECONNREFUSED']), ...names.map(spelling => [spelling, 'ENOTFOUND'])]
   for (const [address, code] of rows) {
@@ -121,7 +121,7 @@ t.test("a network policy also applies to the IPv4-mapped form of a pod's address
   t.equal(await resultOf('dial', { address: `::ffff:${pod}`, port: 20_000, from: `${net}.6`, timeoutMs: 50 }), 'ETIMEDOUT')
 })
 
-t.test("a Service can reach the host through manual Endpoints, but not through a pod's status", async t => {
+t.test('a Service endpoint can point to a host program, unless the endpoint belongs to a pod', async t => {
   const target = await startHostProgram('127.0.0.1')
   const service = await port.askOrThrow<SocketAddress>('listen', { transport: 'TCP', address: '127.0.0.1', port: 0 })
   endpoints = [endpointAt('127.0.0.1', target, { kind: 'Pod' })]
@@ -130,7 +130,7 @@ t.test("a Service can reach the host through manual Endpoints, but not through a
   t.equal(await resultOf('fetch', { ...get, ...service }), 'host')
 })
 
-t.test("a pod that requests the port of an administrator's program does not receive its traffic", async t => {
+t.test('traffic for a host program still reaches it after a listener in the cluster requests the same port', async t => {
   const target = { address: '127.0.0.1', port: await startHostProgram('127.0.0.1') }
   await port.askOrThrow('listen', { ...target, transport: 'TCP', serves: 'echo' })
   t.equal(await resultOf('fetch', { ...get, ...target, allowsHost: true }), 'host')

@@ -38,7 +38,7 @@ t.test('a reset on one socket is forwarded to the other', async t => {
   t.equal(await endOf(client), 'ECONNRESET')
 })
 
-t.test('a socket that was ended with unsent data is reset, not closed', async t => {
+t.test('resetSocket resets an ended socket that still has unsent data', async t => {
   const [reader, writer] = await pair(t)
   const resets = t.capture(writer, 'resetAndDestroy', writer.resetAndDestroy)
   writer.end(Buffer.alloc(64 << 20)) // This is more than the kernel can buffer.
@@ -47,7 +47,7 @@ t.test('a socket that was ended with unsent data is reset, not closed', async t 
   t.equal(resets().length, 1)
 })
 
-t.test('a socket that is shutting down still closes', async t => {
+t.test('resetSocket closes a socket that is already shutting down', async t => {
   const [, socket] = await pair(t)
   socket.end()
   await new Promise(resolve => process.nextTick(resolve))

@@ -192,7 +192,7 @@ t.test('a listener is remapped when its port is not available', async t => {
       value: { port: 997, moved: false }
     })
   })
-  t.test('a privileged port is remapped for other users', async t => {
+  t.test('a privileged port is remapped for non-root users', async t => {
     const port = await start()
     t.teardown(() => port.kill())
     if (root) process.seteuid?.(65_534)

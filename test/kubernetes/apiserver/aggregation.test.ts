@@ -139,7 +139,7 @@ t.test('the built-in metrics API is served while its aggregated server is unavai
   t.equal(await usage(), 'NodeMetricsList')
 })
 
-t.test('a group returns 503 without its Service, and disappears with its APIService', async t => {
+t.test('an aggregated API returns 503 after its Service is deleted, and 404 after its APIService is deleted', async t => {
   isUp = false
   await cluster.remove('/api/v1/namespaces/default/services/api')
   await waitForReason('ServiceNotFound')

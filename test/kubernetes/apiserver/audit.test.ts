@@ -189,7 +189,7 @@ t.test('the legacy format writes an event as one line of text', async t => {
   )
 })
 
-t.test('the audit webhook receives batches with retries, and blocking-strict mode makes requests wait for it', async t => {
+t.test('in blocking-strict mode, a request fails if every attempt to call the audit webhook fails', async t => {
   const posts: any[] = []
   let status = 500
   const sockets = {

@@ -149,7 +149,7 @@ t.test('the fault options `nth`, `times` and `share` select which requests fail,
   t.not(await statuses({ share: 0.5, seed: 2, effect }), pattern)
 })
 
-t.test('a write is stored even though its response is lost', async t => {
+t.test('the `lose` fault drops the response to a write, but the write is stored', async t => {
   await enforce({ effect: { is: 'lose', by: 'timeout' } })
   t.hasStrict(await create('lost-1'), { status: 504, body: { reason: 'Timeout' } })
   await enforce({ effect: { is: 'lose', by: 'reset' } })
@@ -325,7 +325,7 @@ t.test('a watch delivers nothing during a `silence` fault, and ends when the fau
   t.strictSame([watch.types, watch.ended], [[], 'end'])
 })
 
-t.test('the `gap` fault counts the watches that missed events, and ends them with 410 when it is removed', async t => {
+t.test('a watch misses events during a `gap` fault, and ends with 410 when the fault is removed', async t => {
   const [watch, unchanged] = [
     await watchFromNow(),
     await watchFromNow(component, '&fieldSelector=metadata.name=none&allowWatchBookmarks=true')

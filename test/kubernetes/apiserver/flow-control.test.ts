@@ -210,7 +210,7 @@ t.test('requests are queued and rejected according to FlowSchema and PriorityLev
   await cluster.until('the level is idle', () => gate?.stateOf('narrow')?.isIdle === true)
 })
 
-t.test('an overloaded thread serves leader election first, and other users in turn', async t => {
+t.test('an overloaded API server serves leader election first, and then alternates between users', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   await cluster.until('complete', () => cluster.facts('control-0/apiserver').complete === true)

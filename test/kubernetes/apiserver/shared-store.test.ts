@@ -98,7 +98,7 @@ t.test('the endpoints of the `kubernetes` Service are exactly the live API serve
   t.equal(servers.endpoints(), '1,2 at 6443')
 })
 
-t.test('if API servers use different ports, the `kubernetes` Service lists only those on the port of the oldest one', async t => {
+t.test('the `kubernetes` Service lists only API servers that use the same port as the oldest server', async t => {
   const servers = new Servers([7001, 7002, 7001])
   t.equal(servers.endpoints(), '1,3 at 7001')
   injectChange(servers.world, { fault: 'crashMachine', machine: 'm0', power: true })
@@ -106,7 +106,7 @@ t.test('if API servers use different ports, the `kubernetes` Service lists only 
   t.equal(servers.endpoints(1), '2 at 7002')
 })
 
-t.test('a server that is cut off from the store is not ready, ends its watches, and recovers', async t => {
+t.test('a server becomes unready and ends its watches during a store outage, and recovers afterwards', async t => {
   const servers = new Servers()
   const probes = (): number[] => ['livez', 'readyz', 'healthz'].map(probe => servers.request(1, 'GET', `/${probe}`).status)
   const watching = servers.world.client.run(function* () {
@@ -146,7 +146,7 @@ t.test('a token from a server whose clock is ahead is valid immediately', async 
   t.equal(servers.request(0, 'POST', '/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token } }).body.status.authenticated, true)
 })
 
-t.test('a scheduler is healthy while its Lease changes, regardless of the timestamp in the Lease', async t => {
+t.test('a scheduler is reported healthy until its Lease expires, regardless of clock skew', async t => {
   const servers = new Servers()
   const spec = { holderIdentity: 'm0/scheduler', leaseDurationSeconds: 15, renewTime: formatMicroTime(servers.world.cluster.readAt(0)) }
   servers.request(0, 'POST', '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases', { metadata: { name: 'kube-scheduler' }, spec })

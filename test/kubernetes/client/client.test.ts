@@ -82,7 +82,7 @@ t.test('the client fails over from a dead API server immediately and stays with 
   t.equal(history.all(resources.configMaps).length, 1)
 })
 
-t.test('after an indefinite failure, a read is retried but a write is not', async t => {
+t.test('if the server dies before it responds, the client retries a read but not a write', async t => {
   const { world, history, apiservers } = startCluster(3)
   let lost = 0
   history.intercept = request => {
@@ -299,7 +299,7 @@ t.test('an informer merges deltas, ignores a duplicate delta, and relists after 
   )
 })
 
-t.test('an informer lists in pages, caches only frozen metadata, and fails over from a paused API server', async t => {
+t.test('a metadata-only informer lists in pages and fails over from a paused API server', async t => {
   const { world, history, apiservers } = startCluster(50)
   for (let i = 0; i < 1203; i++) {
     const object = { apiVersion: 'v1', kind: 'ConfigMap', ...configMap(`c${i}`) }

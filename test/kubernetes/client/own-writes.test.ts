@@ -43,7 +43,7 @@ const creation: WriteAction = client => client.create(configMaps, { metadata: { 
 const deletion: WriteAction = (client, { metadata }) => client.delete(configMaps, metadata)
 const withFinalizer = { finalizers: ['example.com/held'] }
 
-t.test("a client's own write counts as seen once its informer has received it", async t => {
+t.test('a client tracks its own write as pending until its informer receives it', async t => {
   const table: [what: string, metadata: object, WriteAction][] = [
     ['a creation', {}, creation],
     ['an update', {}, (client, existing) => client.update(configMaps, { ...existing, data: { a: 'b' } })],
@@ -64,7 +64,7 @@ t.test("a client's own write counts as seen once its informer has received it", 
   }
 })
 
-t.test('a write that the informer may never receive counts as seen immediately', async t => {
+t.test('a client does not wait for its informer after a write that may produce no watch event', async t => {
   const table: [what: string, WriteAction, labelSelector?: string][] = [
     ['a write that changes nothing', (client, existing) => client.update(configMaps, existing)],
     ['a rejected write', (client, existing) => client.create(configMaps, existing)],

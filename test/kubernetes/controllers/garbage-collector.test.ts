@@ -104,7 +104,7 @@ t.test('the collector reads an uncached owner from the server before it deletes 
   cluster.until('the dependents are deleted with their owner', () => remaining().length === 0, 3000)
 })
 
-t.test('an object with a live owner is kept, even if other objects have invalid references to that owner', async t => {
+t.test('invalid references to an owner do not cause its valid dependents to be deleted', async t => {
   const cluster = new ControllerTestCluster({ seed: 13 })
   const makeObject = (name: string, ownerReferences: object[] = [], namespace = 'default') => {
     const metadata = { namespace, name, ownerReferences }
@@ -173,7 +173,7 @@ t.test('an object with a live owner is kept, even if other objects have invalid 
   )
 })
 
-t.test('an owner without owner references or finalizers is fetched once, and its deletion is always noticed', async t => {
+t.test('the collector fetches an uncached owner only once and still notices its deletion', async t => {
   const start = (seed: number) => {
     const cluster = new ControllerTestCluster({ seed })
     const objectRef = (name: string) => ({ namespace: 'default', name })

@@ -117,7 +117,7 @@ t.test('network policies allow and block the expected connections', t => {
   t.end()
 })
 
-t.test('a policy that names the pods of CoreDNS opens only port 53 of the built-in DNS server', async t => {
+t.test('an egress rule that selects the kube-dns pods allows only port 53 of the built-in DNS server', async t => {
   const metadata = { namespace: 'kube-system', labels: { 'endpointslice.kubernetes.io/managed-by': 'dns.kabuki.dev' } }
   const world = { pods, namespaces, services: [], slices: [{ metadata, endpoints: [{ addresses: [addresses.node] }] }] }
   const to = (app: string) => [{ namespaceSelector: {}, podSelector: { matchLabels: { 'k8s-app': app } } }]

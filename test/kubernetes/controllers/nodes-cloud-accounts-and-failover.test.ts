@@ -9,7 +9,7 @@ import { integerBelow } from '../../../lib/runtime/std/index.js'
 import type { FakeNodeProtocol } from './fake-node.js'
 import { ControllerTestCluster, setImage } from './fixture-cluster.js'
 
-t.test('a silent node becomes Unknown within one check after its grace period', async t => {
+t.test('a node becomes Unknown 50 to 55 seconds after its last heartbeat', async t => {
   const cluster = new ControllerTestCluster({ seed: 8 })
   const { world } = cluster
   world.run(world.nowMs + 30_000)
@@ -98,7 +98,7 @@ t.test('a silent node is marked Unknown and tainted, its pods are evicted, and i
   )
 })
 
-t.test('no pod is evicted while all nodes are silent, and eviction follows the cluster clock', async t => {
+t.test('pod eviction pauses while all nodes are silent and resumes when some recover', async t => {
   const cluster = new ControllerTestCluster({ seed: 9 })
   const { world } = cluster
   cluster.createDeployment(cluster.deployment('web'))

@@ -116,7 +116,7 @@ t.test('a StatefulSet that fails to create or update a pod deletes no other pod,
   )
 })
 
-t.test('a revision in use counts towards the history limit of a DaemonSet, and a revision with arbitrary data is tolerated', async t => {
+t.test('a DaemonSet prunes unused revisions beyond its history limit, including one with empty data', async t => {
   const { cluster, create, patch } = start()
   cluster.call(client =>
     client.create(resources.controllerRevisions, { metadata: { ...webRef, name: 'odd', labels }, revision: 0, data: {} })
@@ -225,7 +225,7 @@ t.test("a StatefulSet's serviceName, even an empty one, replaces the subdomain o
   )
 })
 
-t.test('a workload with the longest name gives its pods a valid generateName', async t => {
+t.test('a ReplicaSet with a 253-character name gives its pods a valid generateName', async t => {
   const { cluster, create } = start()
   create(resources.replicaSets, { ...workloadSpec, replicas: 1 }, 'a'.repeat(253))
   t.strictSame(subdomainName(cluster.all(resources.pods)[0].metadata.generateName, true), [])
@@ -237,7 +237,7 @@ const workloads: [Resource, spec: object, history: Resource][] = [
   [resources.deployments, { ...workloadSpec, replicas: 2, strategy: { type: 'Recreate' } }, resources.replicaSets]
 ]
 
-t.test('an empty struct in a template starts a rollout', async t => {
+t.test('adding an empty `affinity: {}` to a pod template starts a rollout', async t => {
   for (const [resource, spec, revisionResource] of workloads) {
     const { create, patch, names } = start()
     create(resource, spec)
@@ -246,7 +246,7 @@ t.test('an empty struct in a template starts a rollout', async t => {
   }
 })
 
-t.test('a template change that an earlier kabuki release did not roll out starts no rollout until the next change', async t => {
+t.test('an empty `affinity: {}` stored by an older kabuki release does not start a rollout', async t => {
   for (const [resource, spec, revisionResource] of workloads) {
     const { cluster, create, patch, names, wait } = start()
     create(resource, spec)

@@ -72,7 +72,7 @@ t.test('orphan deletion waits for dependents of a kind that is slow to list', as
   )
 })
 
-t.test('objects in a non-preferred or changed API version are garbage collected and deleted with their namespace', async t => {
+t.test('objects are cleaned up even if their API version is not the preferred one or has changed', async t => {
   const { cluster, wait } = start()
   cluster.call(client => client.create(gadgets, { metadata: { ...objectRef('stray'), ownerReferences } }))
   cluster.until('the object is garbage collected', () => cluster.all(gadgets).length === 0)
@@ -104,7 +104,7 @@ t.test('a quota still counts the other kinds while one kind is unreadable', asyn
   }
 })
 
-t.test('a stuck namespace has its other objects deleted, and is retried with backoff', async t => {
+t.test('a blocked namespace deletion removes the objects that it can and retries with backoff', async t => {
   for (const failure of [undefined, ...failureModes.slice(1)]) {
     const { cluster, wait, problemOf } = start(failure)
     const finalizers = failure === undefined ? ['example.com/held'] : []

@@ -85,36 +85,33 @@ t.test('a DeviceTaintRule previews its evictions with effect None and performs t
   t.equal(results('three')[0].device, 'a')
 })
 
-t.test(
-  'partitions of a device share counters across nodes, and are allocated only once all ResourceSlices of their pool exist',
-  async t => {
-    const { slice, use, get, advance } = start()
-    const partition = (name: string, nodeName: string, value: string) => ({
-      name,
-      nodeName,
-      consumesCounters: [{ counterSet: 'card', counters: { memory: { value } } }]
-    })
-    slice(
-      's',
-      {
-        perDeviceNodeSelection: true,
-        devices: [partition('a', 'worker-1', '4'), partition('whole', 'worker-1', '8'), partition('b', 'worker-2', '4')]
-      },
-      2
-    )
-    t.equal(use('one'), '')
-    slice('counters', { perDeviceNodeSelection: true, sharedCounters: [{ name: 'card', counters: { memory: { value: '8' } } }] }, 2)
-    advance()
-    const second = use('two')
-    t.strictSame(
-      ['one', 'two'].map(name => get('pods', name).spec.nodeName),
-      second === 'b' ? ['worker-1', 'worker-2'] : ['worker-2', 'worker-1']
-    )
-    t.equal(use('three'), '')
-  }
-)
+t.test('device partitions on different nodes are allocated within the limit of their shared counters', async t => {
+  const { slice, use, get, advance } = start()
+  const partition = (name: string, nodeName: string, value: string) => ({
+    name,
+    nodeName,
+    consumesCounters: [{ counterSet: 'card', counters: { memory: { value } } }]
+  })
+  slice(
+    's',
+    {
+      perDeviceNodeSelection: true,
+      devices: [partition('a', 'worker-1', '4'), partition('whole', 'worker-1', '8'), partition('b', 'worker-2', '4')]
+    },
+    2
+  )
+  t.equal(use('one'), '')
+  slice('counters', { perDeviceNodeSelection: true, sharedCounters: [{ name: 'card', counters: { memory: { value: '8' } } }] }, 2)
+  advance()
+  const second = use('two')
+  t.strictSame(
+    ['one', 'two'].map(name => get('pods', name).spec.nodeName),
+    second === 'b' ? ['worker-1', 'worker-2'] : ['worker-2', 'worker-1']
+  )
+  t.equal(use('three'), '')
+})
 
-t.test('claims share a device until its capacity is used up, and their requests are rounded up by its requestPolicy', async t => {
+t.test('claims share a device until their rounded-up requests use up its capacity', async t => {
   const { slice, use, results } = start()
   const capacity = { memory: { value: '8Gi', requestPolicy: { default: '2Gi', validRange: { min: '2Gi', step: '2Gi' } } } }
   slice('s', {
@@ -131,7 +128,7 @@ t.test('claims share a device until its capacity is used up, and their requests 
   t.equal(use('e', { exactly: gpu({ count: 2 }) }, { constraints: [{ distinctAttribute: `${driver}/bus` }] }), 'd1,d2')
 })
 
-t.test('a pod has only a nominated node until its device is ready, and its claim is allocated again if the device fails', async t => {
+t.test('a pod is bound to its nominated node only once its device is ready', async t => {
   const { slice, use, get, patch, advance } = start()
   slice('s', {
     allNodes: true,
@@ -153,7 +150,7 @@ t.test('a pod has only a nominated node until its device is ready, and its claim
   t.strictSame([get('pods', 'one').spec.nodeName, get('pods', 'one').status.nominatedNodeName], [status.nominatedNodeName, undefined])
 })
 
-t.test('an extended resource gets a claim, which a quota counts once', async t => {
+t.test('a request for an extended resource gets a ResourceClaim and counts only once against a quota', async t => {
   const { slice, use, get, create, remove, advance, results, call } = start()
   create('resourceQuotas', 'q', { hard: { 'requests.example.com/gpu': '3', 'requests.deviceclass.resource.kubernetes.io/gpu': '9' } })
   advance()

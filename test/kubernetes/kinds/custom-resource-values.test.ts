@@ -80,7 +80,7 @@ t.test('custom resource values are stored and validated as recorded in custom-va
   for (const [index, found] of result.split(/\n\n+/).entries()) t.equal(found, expected[index])
 })
 
-t.test('a custom kind does not retain its CRD, which can be a megabyte in size', async t => {
+t.test('a custom kind does not keep its CRD object in memory', async t => {
   const build = () => {
     const definition = definitionOf({ type: 'string' }, [{ name: 'v2', served: true, storage: false }])
     return { kinds: customKinds(definition, () => definitionOf({})), definition: new WeakRef(definition) }

@@ -18,15 +18,12 @@ t.test('a Kubernetes version is parsed from its common spellings', async t => {
   for (const text of ['', '36', '1.3', '1.360', '2.36', '1,36', null]) t.throws(() => parseVersion(text), /choose 1\.34, /)
 })
 
-t.test(
-  'a feature gate is enabled from the Kubernetes version that turns it on, and its feature stays on after the gate is removed',
-  async t => {
-    const versionsWith = gate => kubernetesVersions.filter(kubernetesVersion => gatesOf({ kubernetesVersion }).has(gate))
-    t.equal(versionsWith('ImageVolume')[0], '1.35')
-    t.equal(versionsWith('MaxUnavailableStatefulSet')[0], '1.37')
-    t.strictSame(versionsWith('AuthorizeNodeWithSelectors'), kubernetesVersions)
-  }
-)
+t.test('the Kubernetes version determines which gated features are on by default', async t => {
+  const versionsWith = gate => kubernetesVersions.filter(kubernetesVersion => gatesOf({ kubernetesVersion }).has(gate))
+  t.equal(versionsWith('ImageVolume')[0], '1.35')
+  t.equal(versionsWith('MaxUnavailableStatefulSet')[0], '1.37')
+  t.strictSame(versionsWith('AuthorizeNodeWithSelectors'), kubernetesVersions)
+})
 
 t.test('setting a feature gate is accepted or rejected according to the Kubernetes version', async t => {
   const table = [

@@ -103,7 +103,7 @@ t.test('the fields of a disabled gate are dropped, unless the stored object uses
   }
 })
 
-t.test('disabled gates drop image volumes with their mounts, and container restart policies except for sidecars', async t => {
+t.test('image volumes and the restart policies of non-sidecar containers are dropped when their gates are disabled', async t => {
   const defaulted = (open: readonly GateName[]) => {
     const volumes = [
       { name: 'v', image: { reference: 'nginx' } },

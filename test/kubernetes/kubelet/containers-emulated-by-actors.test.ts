@@ -147,7 +147,7 @@ t.test('init containers run in order and share volumes, and a sidecar keeps runn
   )
 })
 
-t.test('unknown and invalid images fail, unless unknown images are simulated', async t => {
+t.test('an invalid image name fails, and an unknown image runs only with `--unknown-images simulate`', async t => {
   const cluster = new Cluster()
   cluster.create('unknown', specWith('example.com/own/thing:1', { imagePullPolicy: 'Always' }))
   cluster.create('broken', specWith('nginx:not a tag'))

@@ -130,7 +130,7 @@ for (const runtime of ['simulated', 'stand-in'] as const) {
   })
 }
 
-t.test('a restarted kubelet does not report a pod as paused before it has loaded its pods', async t => {
+t.test('`isPodPaused` returns false for a running pod immediately after a kubelet restart', async t => {
   const cluster = new Cluster({ args: { runtime: 'simulated' } })
   cluster.create('a', { containers: [main] })
   cluster.until('ready', () => cluster.ready('a'))

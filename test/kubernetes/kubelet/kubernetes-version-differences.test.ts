@@ -101,7 +101,7 @@ t.test('pod-level resources are resized in place', async t => {
   t.match(cluster.events('p').join('\n'), /ResizeStarted: Pod resize started: \{"containers":.*"generation":\d+\}/)
 })
 
-t.test('the status of a running pod reports no pod-level CPU limit if one of its containers has none', async t => {
+t.test('the status of a running pod omits the CPU limit if one of its containers is unlimited', async t => {
   const cluster = new Cluster({ args: { runtime: 'simulated', gates, startDelayMs: 500 } })
   const resources = { limits: { cpu: '1' }, requests: { cpu: '1' } }
   cluster.create('p', {

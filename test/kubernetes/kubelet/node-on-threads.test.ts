@@ -177,7 +177,7 @@ t.test('a node runs pods on real worker threads', { skip }, async t => {
     t.equal(await node.log('shell'), 'one\ntwo\n')
   })
 
-  t.test("a user's module serves HTTP, writes logs and connects to other pods", async t => {
+  t.test("a container that runs a user's JavaScript module serves HTTP, writes logs and connects to other pods", async t => {
     const pod = await node.until(t, 'own', isReady)
     t.equal(await node.awaitLog('own', /hello/), 'hello from own a+b red\n')
     const moduleIp = pod?.status?.podIP ?? ''
@@ -203,7 +203,7 @@ t.test('a node runs pods on real worker threads', { skip }, async t => {
     t.equal(await countPortEvents(), 1, 'an event reports the remapped port')
   })
 
-  t.test('exec works in a container that does not run a shell', async t => {
+  t.test('exec runs a shell command in an nginx container', async t => {
     const command = { namespace: 'default', pod: 'web', container: 'app', argv: ['sh', '-c', 'echo $HOSTNAME'], timeoutMs: limitMs }
     const outcome = await node.run(() => ask(kubelet, 2 * limitMs, 'exec', command))
     t.ok(outcome.ok && new TextDecoder().decode(outcome.value.stdout) === 'web\n', JSON.stringify(outcome))

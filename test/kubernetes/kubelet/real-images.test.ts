@@ -57,7 +57,7 @@ t.test('a container sees ConfigMap changes made during its pull, and unenforced 
   t.match(cluster.events('web').join('\n'), /^NotEnforced: appArmorProfile /m)
 })
 
-t.test('a pull tries the matching registry credentials from both types of Secret', async t => {
+t.test('an image pull tries the matching credentials from dockerconfigjson and dockercfg Secrets', async t => {
   const { cluster, calls } = startNode()
   const secret = (name: string, type: string, content: object): void => {
     const data = { [`.${type}`]: btoa(JSON.stringify(content)) }

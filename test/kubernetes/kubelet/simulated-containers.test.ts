@@ -7,7 +7,7 @@ import { Cluster, kubeletAddress } from './single-node-cluster.js'
 const simulated = (more = {}) => new Cluster({ args: { runtime: 'simulated' as const, ...more } })
 const web = { containers: [{ name: 'web', image: 'nginx:1.27', imagePullPolicy: 'IfNotPresent' }] }
 
-t.test('a node registers, renews its lease and keeps its heartbeat', async t => {
+t.test('a node registers and then periodically renews its lease and its status', async t => {
   const cluster = simulated()
   const node = cluster.get<Node>('/api/v1/nodes/worker-1')
   t.equal(node?.metadata.labels?.['kubernetes.io/hostname'], 'worker-1')
@@ -31,7 +31,7 @@ t.test('a node registers, renews its lease and keeps its heartbeat', async t => 
   t.not(heartbeat(), before)
 })
 
-t.test('any image can be pulled, unless its tag says that it does not exist', async t => {
+t.test('a simulated image pull succeeds unless the tag is `does-not-exist`', async t => {
   const cluster = simulated()
   for (const tag of ['1', 'does-not-exist'])
     cluster.create(`web-${tag}`, { containers: [{ name: 'web', image: `example.com/web:${tag}` }] })
@@ -126,7 +126,7 @@ t.test('a restarted kubelet adopts its pods and keeps their addresses', async t 
 })
 
 // A restarted kubelet must reserve all existing addresses before it allocates new ones.
-t.test("a restarted kubelet does not give a running pod's address to a new pod that it lists first", async t => {
+t.test("a restarted kubelet does not give a running pod's address to a new pod", async t => {
   const cluster = simulated()
   cluster.create('listed-first', { ...web, nodeName: '' })
   cluster.create('web', web)
@@ -139,7 +139,7 @@ t.test("a restarted kubelet does not give a running pod's address to a new pod t
 })
 
 // The kubelet must check its node's conditions after a single missed renewal, whatever the grace period.
-t.test("a kubelet that missed lease renewals checks its node's status as soon as one succeeds", async t => {
+t.test('a kubelet that missed lease renewals marks its node Ready soon after it resumes', async t => {
   const cluster = simulated({ leaseRenewMs: 1_000 })
   cluster.advance(1_500)
   const status = (): string | undefined =>

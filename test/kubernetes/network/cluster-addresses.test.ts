@@ -51,7 +51,7 @@ t.test('all cluster ranges are listed, and IPv6 ranges map to loopback ranges', 
   ])
 })
 
-t.test("a pod's address determines its node's address and its address in the second family", async t => {
+t.test("a pod's primary IP determines its node's IP and the pod's second dual-stack IP", async t => {
   for (const [address, node] of [
     ['127.9.2.77', '127.9.2.1'],
     ['fd00:10:244:2::4d', 'fd00:10:244:2::1']

@@ -159,7 +159,7 @@ t.test("only requests that pass the router's checks reach a backend", { skip }, 
     t.strictSame([statusesIn(await exchange(sent)).join(' '), seen], [statuses, requests], title)
 })
 
-t.test('after a 101 response bytes flow both ways, starting with those that were sent early', { skip }, async t => {
+t.test('an upgraded connection forwards bytes both ways, including those sent before the 101 response', { skip }, async t => {
   const received = await exchange([request('GET /echo', upgradeHeaders('echo'), 'early '), 'late'], /late$/)
   t.equal(received, `${switching}hello early late`)
 })

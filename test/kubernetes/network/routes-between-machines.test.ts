@@ -81,7 +81,7 @@ t.test('each machine gets a route to the pods of every other machine', async t =
   })
 })
 
-t.test('missing routes and unreachable ports are reported', async t => {
+t.test('missing routes and ports that cannot be bound are reported', async t => {
   const complete = { address: '192.168.1.1', kabukis, isRouted: true, failing: [], routes: ['10.244.0.0/16', '10.209.0.0/16'] }
   t.strictSame(findNetworkProblems(complete, nodes), [])
   t.match(findNetworkProblems({ ...complete, isRouted: false, routes: ['10.209.0.0/16'] }, nodes), [
@@ -97,7 +97,7 @@ t.test('missing routes and unreachable ports are reported', async t => {
   )
 })
 
-t.test('routable addresses map to loopback addresses, and remote clients are assigned one', async t => {
+t.test('the addresses of local pods and remote clients are mapped to loopback addresses', async t => {
   const table = new AddressTable(new SharedArrayBuffer(addressTableBytes))
   t.equal(table.lend('192.168.1.3'), undefined)
   const config = { podOctet: 9, serviceOctet: 10, isAdvertised: true, member: 1, routed: { services: '10.96.0.0/16' } }

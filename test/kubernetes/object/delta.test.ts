@@ -25,7 +25,7 @@ function expectedExcerpt({ metadata: { managedFields: _, ...metadata }, kind, ..
   return parsed(JSON.stringify({ kind, metadata, ...(isMetadataOnly ? {} : rest) }))
 }
 
-t.test('fields are located correctly in JSON text, and `excerptOf` copies an object or its metadata without managedFields', async t => {
+t.test('fields and excerpts extracted from JSON text match the original object', async t => {
   const property = (value: any, indent: number, isMetadataOnly: boolean): void => {
     const members = membersOf(value, indent)
     for (const outer of ['a', 'ab', 'metadata', 'none']) {

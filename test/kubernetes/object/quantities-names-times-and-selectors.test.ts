@@ -105,7 +105,7 @@ t.test('quantities are formatted in canonical form', async t => {
   }
 })
 
-t.test('the canonical form of a quantity is a fixed point, and the fast check agrees with it', async () => {
+t.test('formatting a canonical quantity leaves it unchanged', async () => {
   const suffix = fc.constantFrom('', 'n', 'u', 'm', 'k', 'M', 'G', 'T', 'Ki', 'Mi', 'Gi', 'Ti', 'e3', 'E2')
   const inputs = fc
     .tuple(fc.integer({ min: -100000, max: 100000 }), fc.constantFrom('', '.5', '.25', '.001'), suffix)

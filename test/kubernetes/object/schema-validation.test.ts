@@ -209,7 +209,7 @@ t.test("a type mismatch is reported with Go's message", async t => {
   }
 })
 
-t.test('the first type mismatch is reported, unless a type with a custom decoder fails later', async t => {
+t.test('the first type mismatch is reported, but an error from a custom decoder takes precedence', async t => {
   t.hasStrict(validate({ spec: { replicas: 'a', big: 'b' } }).failure, { path: 'spec.replicas' })
   t.hasStrict(validate({ spec: { replicas: 'a', port: {}, amounts: { cpu: 'x' } } }).failure, { path: 'spec.port' })
 })
@@ -293,7 +293,7 @@ t.test("base64 is canonicalized or rejected with Go's error offset", async t => 
   )
 })
 
-t.test('the search for duplicate keys is skipped when counting rules them out', async t => {
+t.test('a quick count of keys tells whether JSON text may contain duplicate keys', async t => {
   const rows: readonly (readonly [text: string, isSearched: boolean])[] = [
     ['{"a":"12:00","b":[{"a":1}]}', false],
     [String.raw`{"k:{\"name\":\"a\"}":{}}`, false],

@@ -293,7 +293,7 @@ t.test('managedFields from a client replace or clear the live entries, unless th
   )
 })
 
-t.test('a comparison returns sorted, disjoint sets and omits skipped fields', async () => {
+t.test('comparing two objects returns the changed and removed fields, without the skipped ones', async () => {
   const tags = fc.shuffledSubarray(['a', 'a b', 'b', 'é"'])
   const port = fc.record({ port: fc.constantFrom(9, 80, 443), name: fc.constantFrom('x', 'y'), tags }, { requiredKeys: ['port'] })
   const ports = fc.uniqueArray(port, { selector: one => one.port })

@@ -42,7 +42,7 @@ t.test('the NAT targets of a cluster IP and a NodePort follow the traffic polici
   }
 })
 
-t.test('a listener opens once any of its pods is listening, and stays open while it has endpoints', async t => {
+t.test('a Service port opens once one of its pods is listening, and stays open while it has endpoints', async t => {
   let awaited = []
   const gate = new ListenerGate({ port: () => '', tell: (_to, _type, body) => (awaited = body.awaited) } as never)
   const isOpen = (...views: string[][]) => gate.merge(views.map(addresses => rules(addresses)[1].listener)).size === 1

@@ -64,7 +64,7 @@ t.test('the scheduler binds each pod once and records an event', async t => {
   }
 })
 
-t.test('an unschedulable pod is not retried until a suitable node appears', async t => {
+t.test('an unschedulable pod is reported once, and is bound as soon as a suitable node appears', async t => {
   for (const seed of seeds) {
     const { world, store, put } = setUp(seed)
     put(node('small', { allocatable: { cpu: '1' } }))
@@ -203,7 +203,7 @@ t.test('a restarted leader resumes immediately because it still holds the lease'
   )
 })
 
-t.test('a graceful stop hands the lease over at once', async t => {
+t.test('a leader that stops gracefully hands its lease over within 3 seconds', async t => {
   const { world, store, put } = setUp(51, [first, second])
   put(node('x'))
   world.runUntil(() => holder(store) !== '', 5000)

@@ -244,7 +244,7 @@ t.test('the scheduler skips pods that are terminating, gated, assigned or meant 
   t.equal(scheduler.next(0), undefined)
 })
 
-t.test('a pod is not scheduled or reported as failed until its ResourceClaims exist', async t => {
+t.test('a pod stays gated until its ResourceClaims exist', async t => {
   const scheduler = newScheduler()
   const claim = { name: 'c', resourceClaimTemplateName: 'x' }
   const waiting = pod('p', { spec: { resourceClaims: [claim, { name: 'd', resourceClaimName: 'shared' }] } })
@@ -390,7 +390,7 @@ t.test('preemption respects PodDisruptionBudgets where possible', async t => {
   }
 })
 
-t.test('in a large cluster the search stops at enough nodes and resumes where it ended', async t => {
+t.test('in a large cluster, each search stops once enough nodes fit, and the next one starts there', async t => {
   const rows: [number, number, number][] = [
     [10, 0, 10],
     [99, 0, 99],

@@ -79,7 +79,7 @@ t.test('messages from a long timer, or from a periodic timer after its first tic
   t.strictSame(runSteps('late').causesOfText('soon'), ['hear'])
 })
 
-t.test('the first message of a spawned actor is caused by the message that made its parent spawn it', async t => {
+t.test("a spawned actor's first message is attributed to the message that triggered the spawn", async t => {
   t.hasStrict(runSteps('spawn').causesOfText('born'), ['hear', 'spawn'])
 })
 

@@ -34,7 +34,7 @@ const responds = (world: World, machine: string): boolean => world.client.call(`
  */
 const scheduleOf = ({ number, atMs, kind, lastsMs }: Injection): unknown => ({ number, atMs, kind, lastsMs })
 
-t.test('omitting some injected faults does not reschedule the others, and selecting all of them reproduces the run', async t => {
+t.test("replaying a subset of a run's faults keeps their original timing", async t => {
   for (let seed = 0; seed < 10; seed++) {
     const fullRun = runNemesis(seed)
     const strikes = fullRun.nemesis.log.injected
@@ -73,7 +73,7 @@ t.test('a machine that is excluded from healing stays unavailable until the fina
   )
 })
 
-t.test('no machine is kept down if all fault injections are omitted', async t => {
+t.test('a machine that is excluded from healing stays up in a run without faults', async t => {
   const { stillDown, world } = runNemesis(3, [], ['m2'])
   t.strictSame(stillDown, [])
   world.run(world.nowMs + 2000)

@@ -282,7 +282,7 @@ t.test('with a wire codec, sent messages are frozen in only a fraction of the se
   }
 })
 
-t.test('a parent is notified if it spawns on a machine that is down, or the new thread is killed before it starts', async t => {
+t.test('a parent actor is notified when its child fails to start', async t => {
   const world = new World({ seed: 10, ports: storePorts, startUsMin: 20_000 })
   world.start('root/parent', puppet)
   const reported: unknown[] = []

@@ -29,7 +29,7 @@ function setUp(running: readonly string[] = []) {
   }
 }
 
-t.test('messages that wait for a route lookup are not overtaken when an incoming message reveals the route', async t => {
+t.test('messages stay in order when their route becomes known during a lookup', async t => {
   const { sent, send, receive } = setUp()
   send('m/b', 1)
   receive('m/b')

@@ -24,7 +24,7 @@ function spinTimesUs(...messagesAfterUs: readonly number[]): number[] {
   })
 }
 
-t.test('after a short wait, a thread spins until a message arrives or its spin limit is reached', async t => {
+t.test('a thread spins for a limited time, and only if its previous wait was short', async t => {
   const spinUsMax = spinMsMax * 1000
   const rounded = (...messagesAfterUs: readonly number[]): number[] =>
     spinTimesUs(...messagesAfterUs).map(us => (us === spinUsMax + 1 ? spinUsMax : us))
@@ -34,7 +34,7 @@ t.test('after a short wait, a thread spins until a message arrives or its spin l
   t.strictSame(rounded(5000, 5000, 200, 101), [0, 0, 0, 0])
 })
 
-t.test('a message before the first wait, and turns without a message, do not affect whether a thread spins', async t => {
+t.test('only waits that end with a message determine whether a thread spins', async t => {
   let nowMs = 0
   const spinWait = new SpinWait(() => nowMs)
   spinWait.recordArrival()

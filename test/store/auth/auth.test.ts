@@ -242,7 +242,7 @@ t.test('auth changes and their callers survive log encoding, and an anonymous ca
   t.equal(lengthOf({ user: 'root', authRevision: 9 }), lengthOf() + 6)
 })
 
-t.test('a snapshot preserves the auth state exactly, and the hash of the keys excludes it', async t => {
+t.test("the auth state survives a snapshot and does not affect the store's hash", async t => {
   const store = new Mvcc()
   const before = hashStore(store)
   for (const change of changes) t.hasStrict(store.apply({ type: 'auth', change }), { type: 'auth' }, JSON.stringify(change))

@@ -78,32 +78,29 @@ t.test('a stalled client leaves the shared watch, and later resumes from its own
   fixture.host.close()
 })
 
-t.test(
-  'a stream that requires a leader ends with "no leader" after a long election, or "server stopped" if the member is down',
-  async t => {
-    const loseLeader = async (isDown: boolean): Promise<void> => {
-      const fixture = await new GatewayFixture().ready()
-      const [requiresLeader, other] = [fixture.call('Watch/Watch', null, { hasleader: 'true' }), fixture.call('Watch/Watch', null)]
-      for (const id of [requiresLeader, other]) fixture.message(id, { createRequest: { key: 'a' } })
-      await fixture.until(
-        'both watches are created',
-        () => fixture.messagesOf(requiresLeader).length + fixture.messagesOf(other).length === 2
-      )
-      fixture.leader = null
-      if (isDown) fixture.host.kill(member)
-      else fixture.tell(member, 'stand', undefined)
-      t.hasStrict(await fixture.awaitResponse(requiresLeader), {
-        code: grpcCodes.unavailable,
-        text: isDown ? 'etcdserver: server stopped' : 'etcdserver: no leader'
-      })
-      t.notOk(fixture.ended.has(other))
-      fixture.host.close()
-    }
-    await Promise.all([loseLeader(true), loseLeader(false)])
+t.test('a stream that requires a leader ends when its member loses the leader or stops', async t => {
+  const loseLeader = async (isDown: boolean): Promise<void> => {
+    const fixture = await new GatewayFixture().ready()
+    const [requiresLeader, other] = [fixture.call('Watch/Watch', null, { hasleader: 'true' }), fixture.call('Watch/Watch', null)]
+    for (const id of [requiresLeader, other]) fixture.message(id, { createRequest: { key: 'a' } })
+    await fixture.until(
+      'both watches are created',
+      () => fixture.messagesOf(requiresLeader).length + fixture.messagesOf(other).length === 2
+    )
+    fixture.leader = null
+    if (isDown) fixture.host.kill(member)
+    else fixture.tell(member, 'stand', undefined)
+    t.hasStrict(await fixture.awaitResponse(requiresLeader), {
+      code: grpcCodes.unavailable,
+      text: isDown ? 'etcdserver: server stopped' : 'etcdserver: no leader'
+    })
+    t.notOk(fixture.ended.has(other))
+    fixture.host.close()
   }
-)
+  await Promise.all([loseLeader(true), loseLeader(false)])
+})
 
-t.test('a watch survives a restart of the member, and is cancelled if its revision was compacted', async t => {
+t.test('a watch that resumes after a member restart is cancelled if its revision was compacted', async t => {
   const fixture = await new GatewayFixture().ready()
   const id = fixture.call('Watch/Watch', null)
   fixture.message(id, { createRequest: { key: 'a' } })
@@ -175,7 +172,7 @@ t.test('an unauthorized watch is cancelled with the reason, and its stream stays
   fixture.host.close()
 })
 
-t.test('a client that half-closes its stream still receives events, and watches that can match nothing are rejected', async t => {
+t.test('a half-closed stream still receives events for its valid watches', async t => {
   const fixture = await new GatewayFixture().ready()
   const id = fixture.call('Watch/Watch', null)
   const invalid: readonly (readonly [create: object, cancelReason: string])[] = [

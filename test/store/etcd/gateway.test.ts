@@ -165,7 +165,7 @@ t.test("the store's rejections are mapped to etcd's errors", async t => {
   fixture.host.close()
 })
 
-t.test('without a leader a write is retried until it times out, but an indeterminate write is not retried', async t => {
+t.test('a write is retried while there is no leader, but not if its outcome is unknown', async t => {
   let rejectionsLeft = 3
   let rejection = (): unknown => reject('no leader', '')
   const fixture = await new GatewayFixture({
@@ -248,7 +248,7 @@ t.test('large watch responses are fragmented if the client asks for that', async
   fixture.host.close()
 })
 
-t.test('the caller is identified to the store by its token, or by its certificate unless the request came through a proxy', async t => {
+t.test('a caller is identified by its token, or else by its certificate on a direct connection', async t => {
   const fixture = await new GatewayFixture({ range: () => ({ kvs: [], count: 0, more: false, revision: 9 }) }).ready()
   const cases: readonly (readonly [metadata: Record<string, string>, client: string | null, caller: object])[] = [
     [{}, null, {}],

@@ -219,7 +219,7 @@ t.test("a token is valid until its user's password changes, it expires from disu
   t.hasStrict(sendAndSettle(next, 'range', { key: '/secret', caller: callerNamed('u') }), deniedError)
 })
 
-t.test('a member that has not applied a login yet catches up before it rejects the token', async t => {
+t.test('a member catches up with the log before it checks a token from a newer login', async t => {
   const harness = startWithAuth()
   const { authRevision } = sendAndSettle(harness, 'auth', { type: 'status' })
   const logIn = (token: string): string => change(harness, { type: 'authenticate', user: 'u', token, authRevision }).token

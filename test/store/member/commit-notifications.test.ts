@@ -75,7 +75,7 @@ t.test('an append or a heartbeat is not held, and cancels the commit notificatio
   }
 })
 
-t.test('a commit notification is held longer after a batch of writes, until a single write follows', async t => {
+t.test('a commit notification is held longer after a batch of writes than after a single write', async t => {
   const { notifications, timers, hold, fireTimer } = createLeader()
   notifications.adaptDelay(2)
   hold(commitNotification('b', 1), 100)

@@ -86,7 +86,7 @@ t.test('a crash at any byte of a log or snapshot write loses no acknowledged wri
   t.pass(`the member recovered from all ${crashes} crashes`)
 })
 
-t.test('a member reports a flipped bit in its log or snapshot as damage, and never recovers from it as from a torn write', async t => {
+t.test('a member reports a flipped bit in its log or snapshot as damage, not as a torn write', async t => {
   const disk = new FakeDisk()
   const args = { snapshots: { entriesMax: 4, bytesMax: 1 << 20 }, segmentBytesMax: 700 }
   const harness = startSingleMember(disk, args)

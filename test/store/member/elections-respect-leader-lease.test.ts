@@ -47,7 +47,7 @@ t.test("a new member or a single member is not bound by an earlier leader's leas
   t.equal(new MemberHarness([self], disk, leaseReadConfig, 2).reply(machine, 'children', []), false)
 })
 
-t.test('a follower whose leader is reported dead starts an early election only if that peer replies that it is not the leader', async t => {
+t.test('a follower starts an early election only if the old leader confirms that it no longer leads', async t => {
   for (const [leads, mayCampaign] of [
     [false, true],
     [true, false]

@@ -14,7 +14,7 @@ const smallReserve = { roomBytes: 16 << 10 }
 const latestFacts = (harness: MemberHarness): unknown => harness.effects.findLast(effect => effect.kind === 'show')?.facts
 
 // While the disk is full, the member keeps trying to refill its reserve, no matter how much of the reserve remains.
-t.test('a member with a full disk rejects writes definitely, serves reads, and accepts writes again once there is space', async t => {
+t.test('a member with a full disk serves reads but rejects writes until there is space', async t => {
   const disk = new FakeDisk()
   const harness = startSingleMember(disk, smallReserve)
   disk.full = true
@@ -71,7 +71,7 @@ t.test('a member with a full disk rejects writes definitely, serves reads, and a
   t.equal(restarted.logs('disk has space again').length, 1)
 })
 
-t.test('a follower with a full disk neither accepts nor acknowledges entries, but still votes', async t => {
+t.test('a follower with a full disk stops acknowledging entries once its reserve is used up, but still votes', async t => {
   const disk = new FakeDisk()
   const harness = new MemberHarness([self, ...peers], disk, smallReserve)
   harness.settle()

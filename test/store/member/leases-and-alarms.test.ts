@@ -55,7 +55,7 @@ t.test('a grant with an invalid lease ID or TTL is rejected, and a short TTL is 
     t.hasStrict(grant(harness, id, ttlSeconds), { code, definite: true }, `a lease with ID ${id} and TTL ${ttlSeconds} is rejected`)
 })
 
-t.test('a late renewal revokes the lease before it reports the lease as expired', async t => {
+t.test('renewing an expired lease revokes it before the response is sent', async t => {
   const harness = startSingleMember()
   grant(harness, 7, 10)
   harness.nowMs += 10_000 // The clock advances without firing any timers, so the lease is not revoked yet.
@@ -67,7 +67,7 @@ t.test('a late renewal revokes the lease before it reports the lease as expired'
   )
 })
 
-t.test('a lease resumes from its checkpoint after a restart, and a renewal clears the checkpoint before it responds', async t => {
+t.test('after a restart, a lease has the TTL from its latest checkpoint or renewal', async t => {
   const harness = startSingleMember(undefined, { leaseCheckpointEveryMs: 10_000 })
   grant(harness, 1, 100)
   grant(harness, 2, 100)

@@ -348,7 +348,7 @@ t.test('the membership survives a restart, both from the log and from a snapshot
 })
 
 // Only the leader knows that its removal is committed, so it notifies the other members before it steps down.
-t.test('a removed leader responds, announces the commit, stops, and cannot be restarted', async t => {
+t.test('a leader that removes itself completes the request and then stops permanently', async t => {
   const disk = new FakeDisk()
   const harness = new MemberHarness([self, ...peers], disk, { supervisor: 'root/cluster', beside: [{ actor: 'etcd', args: 'its' }] })
   harness.tick(60)

@@ -14,7 +14,7 @@ function createDamagedDisk(): FakeDisk {
   return disk
 }
 
-t.test('a member with a damaged log stays out of Raft and keeps the log until the leader has demoted it to a learner', async t => {
+t.test('a member with a damaged log stays out of Raft until it rejoins as a learner', async t => {
   const disk = createDamagedDisk()
   const harness = new MemberHarness([self, ...peers], disk, {}, 2)
   t.hasStrict(harness.logs('log damaged'), [{}])
@@ -132,7 +132,7 @@ t.test('a single member that has lost its data stops and logs the reason, unless
 
 // Every leader notifies all removed members in turn, because the leader that committed a removal may have died before
 // it sent the notification.
-t.test('the leader keeps notifying removed members, and one that has lost its data sends its rejoin request to the notifier', async t => {
+t.test('the leader keeps notifying removed members, so even one with a damaged log can find it', async t => {
   const removed = Array.from({ length: 30 }, (_, at) => `control-${at + 5}/store`)
   const leader = startSingleMember()
   for (const address of removed) {

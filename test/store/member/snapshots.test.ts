@@ -195,7 +195,7 @@ t.test('a follower downloads a snapshot one chunk at a time, and requests a lost
 })
 
 // The leader has to repeat the newer offer, because Raft must never see a snapshot that was not downloaded.
-t.test('a downloaded snapshot that is already behind the log is not installed in place of a newer offer', async t => {
+t.test('a follower discards a downloaded snapshot that is older than its log, and notifies the leader', async t => {
   const { index, disk } = startWithSnapshot(3)
   const harness = new MemberHarness([self, ...peers])
   harness.deliverRaft(snapshotOffer(index))

@@ -191,7 +191,7 @@ t.test('the first serializable read waits until the member has caught up, and la
   t.strictSame(harness.summarizeEffects(beforeSecondRead), [`answer ${second}`])
 })
 
-t.test('a request is rejected definitely if there is no leader, it is too large, or its revision is unavailable', async t => {
+t.test('a request fails with a specific error code if there is no leader, it is too large, or its revision is unavailable', async t => {
   const harness = new MemberHarness([self, ...peers])
   harness.settle()
   const noLeader = [
@@ -394,7 +394,7 @@ function batchesOf(harness: MemberHarness, id: number): string[] {
 const openWatch = (harness: MemberHarness, options: object, window = 256): number =>
   harness.deliver('watch', [window, { ...range, startRevision: 0, ...options }], 'root/client', 'open')
 
-t.test('watches get filtered events, and progress notifications on request and by timer that never run ahead of their events', async t => {
+t.test('a watch gets a progress notification only after all earlier events that match its filter', async t => {
   const harness = startSingleMember(undefined, { watchProgressEveryMs: 60_000 })
   const write = (key: string): void => {
     harness.write(key)
@@ -451,7 +451,7 @@ t.test('watches get filtered events, and progress notifications on request and b
   )
 })
 
-t.test('a throttled watch gets the events from its pause in one batch, in order and without duplicates', async t => {
+t.test('a throttled watch gets its delayed events in one batch, in order and without duplicates', async t => {
   const harness = startSingleMember()
   const write = (key: string): void => {
     harness.write(key)

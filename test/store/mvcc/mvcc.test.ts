@@ -322,7 +322,7 @@ t.test('keys that collide in the cache of recent keys are not confused', async t
   )
 })
 
-t.test('command batches can be concatenated and keep their numbers, and invalid ones are rejected', async t => {
+t.test('concatenated command batches decode to the original commands, and invalid batches are rejected', async t => {
   const one = new CommandWriter('one')
   const two = new CommandWriter('two')
   one.add(2 ** 40, put('a', 1))

@@ -87,7 +87,7 @@ t.test('a store that keeps values as deltas returns the same results as one that
   t.strictSame(structuredClone(kvs).map(formatKv), kvs.map(formatKv))
 })
 
-t.test('similar values become deltas, other values get their own buffers, and each shrink call does limited work', async t => {
+t.test('`shrink` stores similar values as deltas and copies the others into their own buffers', async t => {
   const random = seededRandom(3)
   const pod = randomBytes(random, 4000, 3)
   const writer = new CommandWriter('life')

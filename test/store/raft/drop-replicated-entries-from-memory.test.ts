@@ -20,7 +20,7 @@ t.test('a short log is kept, and a longer one drops the entries that all members
   t.ok(Math.min(...firstIndexes(cluster, 'abc')) > 10)
 })
 
-t.test('entries that a member lacks are kept everywhere, so the next leader needs no snapshot for it', async t => {
+t.test('members keep the entries that a crashed member lacks, so it catches up from a new leader without a snapshot', async t => {
   const cluster = clusterWithLeader(3, { logBytesMin: 0 })
   write(cluster, 'a', 5)
   cluster.crash('c')
@@ -35,7 +35,7 @@ t.test('entries that a member lacks are kept everywhere, so the next leader need
   t.strictSame([cluster.member('b').disk.snapshot, cluster.member('c').disk.snapshot], [null, null])
 })
 
-t.test('after losing a link, a new leader resumes from the index that all members held, without a snapshot', async t => {
+t.test('a restarted former leader catches up from the trimmed log of the new leader without a snapshot', async t => {
   const cluster = clusterWithLeader(3, { logBytesMin: 0 })
   write(cluster, 'a', 5)
   write(cluster, 'a', 1)

@@ -174,7 +174,7 @@ t.test('the leader finds the start of a long log conflict in a few round trips',
   t.equal(cluster.member('b').applied, 63)
 })
 
-t.test('the leader stops sending snapshots to a follower that died during one', async t => {
+t.test('the leader stops sending snapshots to a follower that died while receiving one', async t => {
   const cluster = sendingSnapshot(5)
   cluster.crash('c')
   cluster.advanceTicks(2 * defaultLimits.electionTicks)

@@ -174,7 +174,7 @@ t.test('6: a leader needs majorities of both configurations to confirm a read an
   }
 })
 
-t.test('6: a server of either configuration may lead, and a departing leader counts only in the old one', async t => {
+t.test('6: a server that is only in the old configuration can lead during joint consensus', async t => {
   const node = jointCandidate(replaceAll)
   grantVotes(node, 'b', 'c', 'f', 'g')
   t.ok(node.raft.isLeader, 'a departing server can become leader')
@@ -200,7 +200,7 @@ t.test('6: the leader appends the new configuration only after the joint configu
   t.strictSame(entryKinds(node), ['joint', 'leave'], 'the entry for the new configuration is appended only once')
 })
 
-t.test('6: a new leader leaves the joint configuration once it has applied all entries that it started with', async t => {
+t.test('6: a new leader ends joint consensus only after applying the entries of earlier terms', async t => {
   const node = jointCandidate()
   grantVotes(node, 'b', 'c', 'f')
   t.strictSame(entryKinds(node), ['joint', ''], 'the leader first appends its no-op entry')
@@ -233,7 +233,7 @@ t.test('6: no other membership change is accepted during a joint configuration',
   t.hasStrict(node.raft.transferLeadership('g'), { accepted: true })
 })
 
-t.test('6: a departing leader keeps trying to transfer leadership, and steps down if it commits the new configuration', async t => {
+t.test('6: a leader that is being removed keeps trying to transfer leadership, and steps down once its removal is committed', async t => {
   const limits = { heartbeatTicks: 1, electionTicks: 4 }
   const node = jointLeader(replaceAll, limits)
   const all = ['b', 'c', 'd', 'e', 'f', 'g', 'h']

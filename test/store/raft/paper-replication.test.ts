@@ -230,7 +230,7 @@ t.test('8: a leader serves no read until it has committed an entry of its term',
   t.strictSame(node.reads, [3])
 })
 
-t.test('8: a leader serves a read only after a majority has responded to a later heartbeat', async t => {
+t.test('8: a leader serves a read only after a majority has responded to a heartbeat sent since the read arrived', async t => {
   const node = new SingleMember().becomeLeader()
   for (const from of ['b', 'c']) node.receive(appendAck(from, 1, 1))
   node.raft.readIndex(1)
@@ -244,7 +244,7 @@ t.test('8: a leader serves a read only after a majority has responded to a later
 })
 
 // A departing member can also tell others which entry is committed.
-t.test('5.3: a server that learns from any member that one of its entries is committed applies all entries up to it', async t => {
+t.test('5.3: when told that an entry in its log is committed, a server applies the log up to that entry', async t => {
   const node = new SingleMember({ term: 3, log: '1 1 2' })
   for (const [index, term] of [
     [3, 1], // The log has a different entry at this index.

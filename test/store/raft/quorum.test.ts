@@ -28,7 +28,7 @@ t.test('a majority is the smallest size at which any two sets of members overlap
   }
 })
 
-t.test('the value that a majority has reached is the greatest that more than half of the members have', async t => {
+t.test('`reachedByMajority` returns the highest value that more than half of the members have reached', async t => {
   const random = seededRandom(3)
   for (const size of sizes) {
     for (let round = 0; round < 300; round++) {
@@ -144,7 +144,7 @@ t.test('the quorums before and after any membership change overlap, and each mem
   t.ok(joint > 300 && swapped > 50, 'enough of the tested changes need joint consensus')
 })
 
-t.test('a joint change removes learners immediately, and voters when the joint configuration is left', async t => {
+t.test('a joint change removes learners immediately, but removes voters only when joint consensus ends', async t => {
   const from: Membership = { voters: ['a', 'b', 'c'], learners: ['d', 'e', 'f'], removed: ['z'], returning: ['e'] }
   const change = {
     kind: 'joint',

@@ -144,7 +144,7 @@ t.test('a leader sends no appends over a lost link, and the follower catches up 
   t.equal(cluster.member('c').applied, 51)
 })
 
-t.test('appends are sent before the save, votes and acknowledgements after it, and the leader counts itself only once saved', async t => {
+t.test('votes and acknowledgements wait for the save to disk, but appends are sent before it', async t => {
   const cluster = createCluster(3, {}, true)
   const types = (): string[] => cluster.network.map(message => message.type)
   cluster.act('a', raft => raft.campaign())
@@ -205,7 +205,7 @@ t.test('a single member elects itself and commits what it saved', async t => {
   t.equal(cluster.member('a').applied, 3)
 })
 
-t.test('after a torn save that kept entries but not their term, a member adopts the term of its last entry', async t => {
+t.test('a restarted member adopts the term of its last entry if its saved term is older', async t => {
   const entries = [{ index: 1, term: 5, kind: 'normal' as const, data: new Uint8Array(0) }]
   const raft = new Raft(
     { id: 'a', membership: initialMembership(['a', 'b']), random: () => 0 },
@@ -222,7 +222,7 @@ t.test('a rejected proposal or read includes the reason', async t => {
   t.strictSame(createCluster(3).raft('a').readIndex(1), { accepted: false, reason: 'no leader' })
 })
 
-t.test('a vote request from an unknown server and a misaddressed message are ignored', async t => {
+t.test('a leader ignores vote requests from unknown servers, and messages addressed to other members', async t => {
   const cluster = clusterWithLeader(3)
   const before = cluster.raft('a').status()
   cluster.raft('a').step({ type: 'vote', from: 'z', to: 'a', term: 99, campaign: 1, lastIndex: 99, lastTerm: 98 })

@@ -32,7 +32,7 @@ t.test('keys are mapped under the etcd prefix, with or without slashes around it
     t.match(rejection, { code: 'invalid', definite: true, detail: /elsewhere/ })
 })
 
-t.test('a watch on all of etcd returns only our events, but advances its revision past the others', async t => {
+t.test('a watch skips events outside the cluster prefix, but still advances its revision past them', async t => {
   const kv = (key: string, modRevision: number) => ({ key, modRevision, createRevision: 0, version: 1, value: new Uint8Array(0), lease: 0 })
   const events = [kv('/a/pods/b', 7), kv('/other/pods/b', 8)].map(kv => ({ type: 0, kv }))
   // While a watch catches up, etcd sends old events with the newest revision in the header.
@@ -63,36 +63,40 @@ t.test('the etcd version determines whether it is usable and whether its progres
   }
 })
 
-t.test('each etcd failure maps to an error code, to definite or indefinite, and to whether another member is tried', async t => {
-  const table: readonly (readonly [code: string, detail: string, sent: boolean, called: string, definite: boolean, another: boolean])[] = [
-    ['OUT_OF_RANGE', 'etcdserver: mvcc: required revision has been compacted', true, 'compacted', true, false],
-    ['INVALID_ARGUMENT', 'etcdserver: request is too large', true, 'request too large', true, false],
-    ['RESOURCE_EXHAUSTED', 'etcdserver: mvcc: database space exceeded', true, 'no space', false, false],
-    ['PERMISSION_DENIED', 'etcdserver: permission denied', true, 'denied', true, false],
-    ['UNAVAILABLE', 'etcdserver: no leader', true, 'no leader', true, true],
-    ['UNAVAILABLE', 'etcdserver: leader changed', true, 'unavailable', false, true],
-    ['UNAVAILABLE', 'etcdserver: request timed out', true, 'unavailable', false, true],
-    ['UNAVAILABLE', 'Connection dropped', true, 'unavailable', false, true],
-    ['UNAVAILABLE', 'No connection established. Last error: ECONNREFUSED', false, 'unavailable', true, true],
-    ['DEADLINE_EXCEEDED', 'Deadline exceeded after 1.000s', true, 'unavailable', false, true],
-    ['timeout', '', true, 'unavailable', false, true],
-    ['UNKNOWN', 'raft proposal dropped', true, 'unavailable', false, true]
-  ]
-  for (const [code, detail, sent, expectedCode, definite, triesOtherMember] of table) {
-    const definiteHere = !sent || code === 'OUT_OF_RANGE' || code === 'INVALID_ARGUMENT'
-    const failure = { code, detail, definite: definiteHere }
-    t.hasStrict(toStorageRejection(failure), { code: expectedCode, definite }, detail)
-    t.equal(isMemberFailure(failure), triesOtherMember, `the failover decision is correct for "${detail}"`)
+t.test(
+  'each etcd failure is classified by error code, whether the request may have taken effect, and whether to try another member',
+  async t => {
+    const table: readonly (readonly [code: string, detail: string, sent: boolean, called: string, definite: boolean, another: boolean])[] =
+      [
+        ['OUT_OF_RANGE', 'etcdserver: mvcc: required revision has been compacted', true, 'compacted', true, false],
+        ['INVALID_ARGUMENT', 'etcdserver: request is too large', true, 'request too large', true, false],
+        ['RESOURCE_EXHAUSTED', 'etcdserver: mvcc: database space exceeded', true, 'no space', false, false],
+        ['PERMISSION_DENIED', 'etcdserver: permission denied', true, 'denied', true, false],
+        ['UNAVAILABLE', 'etcdserver: no leader', true, 'no leader', true, true],
+        ['UNAVAILABLE', 'etcdserver: leader changed', true, 'unavailable', false, true],
+        ['UNAVAILABLE', 'etcdserver: request timed out', true, 'unavailable', false, true],
+        ['UNAVAILABLE', 'Connection dropped', true, 'unavailable', false, true],
+        ['UNAVAILABLE', 'No connection established. Last error: ECONNREFUSED', false, 'unavailable', true, true],
+        ['DEADLINE_EXCEEDED', 'Deadline exceeded after 1.000s', true, 'unavailable', false, true],
+        ['timeout', '', true, 'unavailable', false, true],
+        ['UNKNOWN', 'raft proposal dropped', true, 'unavailable', false, true]
+      ]
+    for (const [code, detail, sent, expectedCode, definite, triesOtherMember] of table) {
+      const definiteHere = !sent || code === 'OUT_OF_RANGE' || code === 'INVALID_ARGUMENT'
+      const failure = { code, detail, definite: definiteHere }
+      t.hasStrict(toStorageRejection(failure), { code: expectedCode, definite }, detail)
+      t.equal(isMemberFailure(failure), triesOtherMember, `the failover decision is correct for "${detail}"`)
+    }
+    for (const detail of [
+      'self-signed certificate',
+      'unable to get local issuer certificate',
+      'wrong version number',
+      'ERR_TLS_CERT_ALTNAME_INVALID'
+    ])
+      t.ok(isTlsFailure({ code: 'UNAVAILABLE', detail, definite: true }), detail)
+    t.notOk(isTlsFailure({ code: 'UNAVAILABLE', detail: 'connect ECONNREFUSED 127.0.0.1:1', definite: true }))
   }
-  for (const detail of [
-    'self-signed certificate',
-    'unable to get local issuer certificate',
-    'wrong version number',
-    'ERR_TLS_CERT_ALTNAME_INVALID'
-  ])
-    t.ok(isTlsFailure({ code: 'UNAVAILABLE', detail, definite: true }), detail)
-  t.notOk(isTlsFailure({ code: 'UNAVAILABLE', detail: 'connect ECONNREFUSED 127.0.0.1:1', definite: true }))
-})
+)
 
 t.test('an etcd member is accepted even if it hides its version from non-root users and has compacted the last seen revision', async t => {
   const history = new ObservedHistory()

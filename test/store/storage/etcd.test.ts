@@ -135,7 +135,7 @@ else {
       t.hasStrict(await one.ask('range', { key: '/registry/large' }), { ok: true, value: { count: 0 } })
     })
 
-    await t.test('revisions older than the compaction interval are compacted while two clusters share that job', async t => {
+    await t.test('old revisions are compacted when two clusters share one etcd', async t => {
       const first = await commit(one, '/registry/b', '1')
       await one.until(
         'the old revision is compacted',

@@ -195,7 +195,7 @@ t.test('an entry that contains a copy of a log is not mistaken for log batches',
   }
 })
 
-t.test('a corrupted last batch is recovered either unchanged or not at all', async t => {
+t.test('recovery never returns corrupted data from the last batch', async t => {
   const random = seededRandom(78)
   const verdicts = { clean: 0, torn: 0, damaged: 0 }
   for (let round = 0; round < 300; round++) {

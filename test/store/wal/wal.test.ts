@@ -71,7 +71,7 @@ t.test('segments that a snapshot covers can be removed', async t => {
 
 // The entries that a newer leader overwrote may be in a removed segment. That is not corruption, because a later
 // snapshot record covers them.
-t.test('entries can overwrite entries whose segment was removed after a snapshot', async t => {
+t.test('a log with overwritten entries still recovers after a snapshot replaces its first segment', async t => {
   const entry = (index: number, term: number): WalEntry => ({ index, term, kind: 'normal', data: new Uint8Array(400) })
   const disk = new FakeDisk()
   const writer = new WalWriter({ ...identity, segmentBytesMax: 1000 })

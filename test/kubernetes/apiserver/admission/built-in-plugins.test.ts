@@ -215,7 +215,7 @@ const mastersCsr = [
   '-----END CERTIFICATE REQUEST-----'
 ].join('\n')
 
-t.test('a CSR records its requester and approval time, and cannot request system:masters as an API client', async t => {
+t.test('a CSR records its requester and approval time, and cannot request an API client certificate for system:masters', async t => {
   const path = '/apis/certificates.k8s.io/v1/certificatesigningrequests'
   const request = (name: string, signerName: string): object => ({
     metadata: { name },

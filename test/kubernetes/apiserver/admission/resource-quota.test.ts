@@ -69,7 +69,7 @@ t.test('rejected and dry-run requests use no quota', async t => {
   t.strictSame(await used(), { configmaps: '0' })
 })
 
-t.test('pods must specify the limited resources, and release them when they terminate', async t => {
+t.test('a pod must specify each resource that a quota limits, and frees its quota when it terminates', async t => {
   const used = await createNamespaceWithQuota('compute', { 'limits.memory': '1Gi', 'requests.cpu': '1', pods: '5' })
   const path = pathOf('compute', 'pods')
   const rows: readonly (readonly [object, string])[] = [

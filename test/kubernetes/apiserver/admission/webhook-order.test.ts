@@ -134,21 +134,17 @@ t.test('built-in plugins validate a pod again after a webhook mutates it', async
   t.match((await createMutatedPod('overhead', { cpu: '1' })).body.message, /Overhead set without corresponding RuntimeClass/)
 })
 
-t.test(
-  'external clients are subject to webhooks in kube-system, and their nodes start with the not-ready taint',
-  { skip: noKubectl },
-  async t => {
-    t.strictSame((await observe(() => cluster.post('/api/v1/namespaces/kube-system/configmaps', configMap('own')))).calls, [])
-    const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'a' }, status: { conditions: [{ type: 'Ready', status: 'True' }] } }
-    const objects = [{ ...configMap('a'), metadata: { name: 'a', namespace: 'kube-system' } }, node]
-    reviews = []
-    await cluster.kubectl(['create', '--validate=false', '-f', '-'], {
-      input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects })
-    })
-    t.equal(reviews.length, 2)
-    t.strictSame((await cluster.get('/api/v1/nodes/a')).body.spec.taints, [{ key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' }])
-  }
-)
+t.test('external clients cannot skip webhooks in kube-system or the not-ready taint on new nodes', { skip: noKubectl }, async t => {
+  t.strictSame((await observe(() => cluster.post('/api/v1/namespaces/kube-system/configmaps', configMap('own')))).calls, [])
+  const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'a' }, status: { conditions: [{ type: 'Ready', status: 'True' }] } }
+  const objects = [{ ...configMap('a'), metadata: { name: 'a', namespace: 'kube-system' } }, node]
+  reviews = []
+  await cluster.kubectl(['create', '--validate=false', '-f', '-'], {
+    input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects })
+  })
+  t.equal(reviews.length, 2)
+  t.strictSame((await cluster.get('/api/v1/nodes/a')).body.spec.taints, [{ key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' }])
+})
 
 t.test('LimitRanger and PodSecurity also check pod subresources', async t => {
   const limits = (memory: string) => ({

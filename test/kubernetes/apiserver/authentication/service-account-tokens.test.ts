@@ -148,7 +148,7 @@ t.test('a token becomes invalid when its bound object or service account is dele
   }
 })
 
-t.test('only the default token of a pod is extended to a year, for clients that never reload it', async t => {
+t.test('only the default token of a pod has its lifetime extended to a year', async t => {
   const { body } = await cluster.post(`${base}/pods`, { metadata: { name: 'long' }, spec: { containers: [{ name: 'c', image: 'i' }] } })
   const boundObjectRef = { apiVersion: 'v1', kind: 'Pod', name: 'long', uid: body.metadata.uid }
   const year = 365 * 24 * 3600

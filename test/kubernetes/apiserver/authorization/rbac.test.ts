@@ -235,7 +235,7 @@ t.test('impersonation requires permission for each impersonated attribute', asyn
     t.match(await send(sessionWithoutCertificate, { ...requestHeaders, ...extraHeaders }, {}), { status, body })
 })
 
-t.test('users cannot grant permissions that they do not hold, unless they may bind or escalate', async t => {
+t.test('users need the bind or escalate verb to grant permissions beyond their own', async t => {
   const own = 'user "ann" (groups=["system:authenticated"]) is attempting to grant RBAC permissions not currently held:'
   await create(
     `${defaultNamespacePath}/roles`,
@@ -334,7 +334,7 @@ t.test('every controller authenticates as a kube-system service account or as ku
   }
 })
 
-t.test('the default roles are already aggregated, and the controller roles fit in one transaction', async t => {
+t.test('the default roles include their aggregated rules, and the controller roles fit in one store transaction', async t => {
   const { clusterRoles, clusterRoleBindings } = defaultPolicy()
   for (const clusterRole of clusterRoles.filter(({ aggregationRule }) => aggregationRule !== undefined))
     t.strictSame(aggregatedRules(clusterRole, clusterRoles), clusterRole.rules, clusterRole.metadata.name)

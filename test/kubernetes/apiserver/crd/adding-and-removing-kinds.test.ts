@@ -252,7 +252,7 @@ t.test('the server generates OpenAPI documents for a new kind, so that kubectl c
   t.strictSame([(await cluster.get('/openapi/v3')).body, (await cluster.get('/openapi/v2')).body], before)
 })
 
-t.test('the preferred version of a group comes first', async t => {
+t.test('the versions of a group are sorted by Kubernetes version priority', async t => {
   const { Catalogue } = await import('../../../../lib/kubernetes/apiserver/resources/catalogue.js')
   const unsortedVersions = ['v1alpha1', 'v2beta1', 'foo', 'v1', 'v2', 'v1beta2', 'v10', 'v1beta1', 'bar']
   const catalogue = new Catalogue(unsortedVersions.map(version => ({ ...widget, version })))

@@ -141,7 +141,7 @@ t.test('a CRD adds a kind whose objects are pruned, defaulted and validated', as
 const crd = `${definitions}/widgets.example.com`
 const olderVersionPath = objects.replace('v1', 'v1beta1')
 
-t.test('schema limits are float64 values, so the largest int64 works as a maximum, as Traefik needs', async t => {
+t.test('a schema can use the largest int64 as a maximum', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   const size = { type: 'integer', maximum: 'MAX' }
@@ -211,7 +211,7 @@ t.test('each version applies its own schema, and validation ratcheting allows un
     )
 })
 
-t.test('the deletion of a CRD waits for the finalizers of its objects, and then frees its names for a conflicting CRD', async t => {
+t.test('a deleted CRD keeps its names reserved until its objects are finalized', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   const statuses = ({ body }) => body.status.conditions.map(({ type, status, reason }) => `${type} ${status} ${reason}`)

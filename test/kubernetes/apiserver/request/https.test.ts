@@ -169,7 +169,7 @@ t.test('a request with impersonation headers runs as the impersonated user', asy
   })
 })
 
-t.test('request headers are honored, ignored or rejected with 406', async t => {
+t.test('request headers and the `pretty` parameter select the encoding and indentation of a response', async t => {
   const json = 'application/json'
   const compact = /^\{"kind"/
   const indented = /^\{\n {2}"kind"/

@@ -7,7 +7,7 @@ import { parseYaml } from '../../../../lib/kubernetes/apiserver/request/yaml.js'
 import { readDocuments, readYaml } from '../../../../lib/kubernetes/yaml/index.js'
 import { escapeForYaml } from '../../../../lib/runtime/std/index.js'
 
-t.test('valid JSON is rejected as YAML where go-yaml rejects it', async t => {
+t.test('the YAML parser rejects the same JSON documents as go-yaml', async t => {
   const table = [
     ['{\n"k":"\x7f"}', 'control characters are not allowed'],
     ['{"k":"\x9f"}', 'control characters are not allowed'],

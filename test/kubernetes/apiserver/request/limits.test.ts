@@ -128,7 +128,7 @@ const hostileRequests: readonly [name: string, ask: () => Promise<TestResponse>,
   ]
 ]
 
-t.test('a request that exceeds a limit is rejected with a response smaller than the body limit', async t => {
+t.test('a request that exceeds a limit gets an error response smaller than 3 MiB', async t => {
   for (const [name, send, status, expectedMessage] of hostileRequests) {
     const response = await send()
     t.strictSame(

@@ -212,7 +212,7 @@ t.test('keys can be rotated, and an object is readable again when its missing ke
   t.match(readStored(cluster, key), /^\{"kind":"Secret"/, 'an update stores the object unencrypted when identity is the first provider')
 })
 
-t.test('since 1.37 a list error names the unreadable object, and the object can be deleted', async t => {
+t.test('since 1.37, an undecryptable object is named in list errors and can be removed with an unsafe delete', async t => {
   const cluster = await TestCluster.start({ gates: { kubernetesVersion: '1.37' } })
   t.teardown(() => cluster.close())
   const key = '/registry/secrets/default/a'

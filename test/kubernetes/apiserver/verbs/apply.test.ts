@@ -221,7 +221,7 @@ t.test('invalid apply requests are rejected with the errors of upstream', async 
   t.hasStrict(await apply(`${configMaps}/times`, 'm', timeLikeYaml), { status: 201, body: { data: { born: '2024-02-29', opens: '9:30' } } })
 })
 
-t.test('a list keeps the order of the applied configuration', async t => {
+t.test('a list field keeps its items in the order of the applied configuration', async t => {
   const path = `${pods}/ordered`
   const pod = (...names: string[]) => ({
     apiVersion: 'v1',

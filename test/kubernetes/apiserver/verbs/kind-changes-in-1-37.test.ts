@@ -21,7 +21,7 @@ const postToOldServer = (path: string, body: object) => cluster.request({ method
 const patch = async (path: string, change: object) => (await cluster.patch(path, 'merge-patch+json', change)).body
 const labelPatch = { metadata: { labels: { a: 'b' } } }
 
-t.test('filling in a new default on an old object neither bumps its generation nor gives the field a manager', async t => {
+t.test('a new default is added to an old object without changing its generation or field ownership', async t => {
   const sets = '/apis/apps/v1/namespaces/default/statefulsets'
   const { selector, template } = deployment('a').spec
   await postToOldServer(sets, { metadata, spec: { selector, template } })
@@ -57,7 +57,7 @@ t.test('kubectl marks only the newest default StorageClass as the default', { sk
   t.match(await cluster.kubectl(['get', 'storageclasses']), /^a \(default\) +p .*\nb +p /m)
 })
 
-t.test('the API server leaves the Endpoints of a deleted Service to the controller', async t => {
+t.test('the API server does not delete Endpoints when their Service is deleted', async t => {
   const namespacePath = '/api/v1/namespaces/default'
   await cluster.post(`${namespacePath}/services`, { metadata, spec: { clusterIP: 'None' } })
   await cluster.post(`${namespacePath}/endpoints`, { metadata })

@@ -75,7 +75,7 @@ t.test('a certificate request must be signed by its own key', async t => {
   t.strictSame([await post(forged), await post(spec.request)], [422, 201])
 })
 
-t.test('an access review evaluates field selectors, and a node can read only the claims of its pods', async t => {
+t.test('access reviews allow a node to read only its own pods and their PersistentVolumeClaims', async t => {
   await cluster.post(pods, pod('b', { nodeName: 'n', volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'mine' } }] }))
   await cluster.get(pods)
   const isAllowed = async (resourceAttributes: object) => {

@@ -236,7 +236,7 @@ t.test('a deletion removes, marks or keeps an object according to its finalizers
   }
 })
 
-t.test('a log request selects the right container run, or reports why there is none', async t => {
+t.test('a log request selects the current or previous container instance, or reports why there is none', async t => {
   const run = (id: string, phase: ContainerRun['phase'] = 'exited'): ContainerRun => ({
     id,
     phase,

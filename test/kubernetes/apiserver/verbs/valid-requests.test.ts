@@ -161,7 +161,7 @@ t.test('the status and scale subresources are updated separately from the object
 
 // The labels of a Job default to those of its template. A status update must not drop them, or the next write would add
 // them back as a change.
-t.test('a status update keeps the labels that a Job defaults from its template', async t => {
+t.test('a status update keeps the labels that a Job inherited from its pod template', async t => {
   const template = { metadata: { labels: { app: 'a' } }, spec: { restartPolicy: 'Never', containers: [{ name: 'c', image: 'busybox' }] } }
   const path = '/apis/batch/v1/namespaces/default/jobs'
   const { body: job } = await cluster.post(path, { metadata: { name: 'labelled' }, spec: { suspend: true, template } })
@@ -413,7 +413,7 @@ t.test('deletecollection deletes in order, and stops after the batch in which a 
   )
 })
 
-t.test('a continue token does not expose objects from the namespace that it was issued for', async t => {
+t.test('a list returns only objects from its own namespace, even with a continue token from another namespace', async t => {
   await cluster.post('/api/v1/namespaces', { metadata: { name: 'aa' } })
   await cluster.post('/api/v1/namespaces', { metadata: { name: 'bb' } })
   for (const name of ['m', 'n', 'o']) await cluster.post('/api/v1/namespaces/aa/configmaps', configMap(name))

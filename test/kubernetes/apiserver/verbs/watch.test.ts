@@ -357,7 +357,7 @@ t.test('unrelated keys and malformed values in the store do not block reads', as
   t.match(body, { metadata: { resourceVersion: String(cluster.store.mvcc.revision) }, items: { length: 0 } })
 })
 
-t.test('compaction past a lagging cache ends its watches, and the cache recovers', async t => {
+t.test('the watch cache ends its watches and reloads if it has missed compacted events', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   const watch = cluster.watch(`${configMaps}?watch=1`)
@@ -390,7 +390,7 @@ t.test('a slow watcher is disconnected and does not delay other watchers', async
   t.strictSame(slow.types, other.types.slice(0, slow.types.length), 'the events that the slow watcher received have no gap')
 })
 
-t.test('replaying the events of a watch gives the listed state, for any writes and start time', async () => {
+t.test('after any sequence of writes, replaying the events of a watch gives the same state as a list', async () => {
   const step = fc.record({
     name: fc.constantFrom('a', 'b', 'c'),
     act: fc.constantFrom('post', 'patch', 'remove', 'watch', 'kill'),

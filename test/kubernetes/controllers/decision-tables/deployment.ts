@@ -27,7 +27,7 @@ import type { Deployment, ReplicaSet } from '../../../../lib/kubernetes/kinds/in
 import type { IntOrString } from '../../../../lib/kubernetes/object/index.js'
 import { deployment, nowMs, replicaSet } from './fixture-objects.js'
 
-t.test('maxSurge rounds up, maxUnavailable rounds down, and they are never both zero while there are replicas', async t => {
+t.test('maxSurge rounds up and maxUnavailable rounds down, but a rollout can always replace at least one pod', async t => {
   const table: [number, IntOrString, IntOrString, number, number][] = [
     [10, '25%', '25%', 3, 2],
     [3, '25%', '25%', 1, 0],

@@ -47,7 +47,7 @@ t.test('an apiVersion and a kind are resolved to a resource through discovery', 
   t.strictSame(requestedPaths, [], 'a cached kind needs no further request')
 })
 
-t.test('a kind that is added after a failed lookup is found', async t => {
+t.test('a failed lookup is not cached, so a kind is found once it is added', async t => {
   const served = { '/apis/example.com/v1': { resources: [kind('Car')] } }
   const kinds = new RestMapper(fakeDiscovery(served).client)
   t.equal(runSync(kinds.find('example.com/v1', 'Boat')), undefined)

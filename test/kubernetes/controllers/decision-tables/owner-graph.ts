@@ -117,7 +117,7 @@ t.test('an owner reference must match the kind, apiVersion, name and namespace a
   )
 })
 
-t.test('a fetched owner is dropped from the graph whenever the collector could have missed its deletion', async t => {
+t.test('the graph forgets a cached owner that may have been deleted', async t => {
   const child = objectOwnedBy('child', [{ uid: 'owner' }])
   const graphOf = (first: ApiObject): { graph: OwnerGraph; family: OwnerRecord } => {
     const graph = new OwnerGraph()
@@ -174,7 +174,7 @@ t.test('a fetched owner is dropped from the graph whenever the collector could h
   t.equal(graph.size, 0, 'the graph keeps nothing for an object without owners, dependents or finalizers')
 })
 
-t.test('an object is deleted only when it has no live owner', async t => {
+t.test('a dependent is deleted only when none of its owners is alive', async t => {
   const withTwoOwners = objectOwnedBy('x', [{ uid: 'a' }, { uid: 'b' }])
   t.equal(decideByOwners(objectOwnedBy('x'), [], false).action, 'keep')
   t.equal(decideByOwners(withTwoOwners, ['solid', 'solid'], false).action, 'keep')

@@ -19,7 +19,7 @@ t.test('a name is found by its slot in the current and the previous generation',
   for (const [slot, number] of numbers.entries()) t.equal(reader.lookup(slot, number), name(slot))
 })
 
-t.test('looking up a discarded trace slot gives its original name until the reader refreshes, and no name afterwards', async t => {
+t.test('a discarded name stays readable until the reader refreshes', async t => {
   const { book: table, reader, numbers } = filledTable()
   const slot = numbers.length - 1
   reader.refresh()

@@ -54,7 +54,7 @@ t.test("a timer's messages are attributed to the message that set the timer, if 
   t.equal(again?.cause, 0)
 })
 
-t.test('the first message of an actor in another thread is attributed to the message that made its parent spawn it', async t => {
+t.test('an actor spawned in another thread has its first message attributed to the cause of the spawn', async t => {
   const fixture = new TraceFixture()
   const [one, two, three] = [fixture.thread('m1/a'), fixture.thread('m2/b'), fixture.thread('m2/c')]
   deliver(one, two, message('tell', a, b, 'begin'))
@@ -135,7 +135,7 @@ t.test('a reader gets the latest messages of a very busy thread, and a gap for t
   t.equal(messages + gapsIn(records).reduce((sum, gap) => sum + gap.messages, 0), 10_000)
 })
 
-t.test('while the trace is watched, a thread records as many consecutive messages as will be read, and every Raft vote', async t => {
+t.test("a busy thread stops tracing at the reader's limit, but still traces Raft votes", async t => {
   const fixture = new TraceFixture()
   const [one, two] = [fixture.thread('m1/a'), fixture.thread('m2/b')]
   const merger = new TraceMerger()
@@ -167,7 +167,7 @@ t.test('while the trace is watched, a thread records as many consecutive message
   )
 })
 
-t.test('messages that a thread handled without tracing them are not marked as lost when it dies', async t => {
+t.test('when a thread dies, the untraced messages that it handled still count as delivered', async t => {
   const fixture = new TraceFixture()
   const [one, two] = [fixture.thread('m1/a'), fixture.thread('m2/b')]
   const merger = new TraceMerger()
@@ -209,7 +209,7 @@ t.test('names that were evicted from the name table are never confused with othe
   t.equal(late.length + gapsIn(fromStart).reduce((sum, gap) => sum + gap.messages, 0), count)
 })
 
-t.test('message summaries are recorded only while the trace is watched', async t => {
+t.test('summaries of ordinary messages are recorded only while the trace is watched', async t => {
   const fixture = new TraceFixture()
   const [one, two] = [fixture.thread('m1/a'), fixture.thread('m2/b')]
   const merger = new TraceMerger()
@@ -278,7 +278,7 @@ t.test('a message in flight to a killed thread is marked as lost after a short g
   t.strictSame(lost(), [])
 })
 
-t.test('two messages with the same stamp, sent by different threads on behalf of a dead actor, are both traced', async t => {
+t.test('messages from different threads are both traced even if their sender and timestamp are the same', async t => {
   const fixture = new TraceFixture()
   const [one, two, three] = [fixture.thread('m1/a'), fixture.thread('m2/b'), fixture.thread('m3/c')]
   const ahead = 500_000
