@@ -33,6 +33,9 @@ export const layers: readonly string[] = [
   ...['lib', 'bin', 'build', 'examples', 'bench', 'test']
 ]
 
+/** Every folder that may import `node:*` may also import this one. */
+export const platformLayer = 'lib/runtime/platform'
+
 const base = of('runtime', 'std actor')
 
 /**
@@ -109,6 +112,7 @@ const state = of('store', 'storage mvcc member')
 /** The folders, from the bottom up. Each may import only folders that come before it in this table. */
 export const layout: Readonly<Record<string, Folder>> = {
   'lib/runtime/std': { imports: [], packages: ['@noble/hashes'] },
+  [platformLayer]: { imports: ['lib/runtime/std'], node: true },
   'lib/runtime/actor': { imports: ['lib/runtime/std'] },
   'lib/runtime/supervisor': { imports: base },
   'lib/runtime/trace': { imports: [] },

@@ -117,6 +117,7 @@ export function checkFolderImports(sources: readonly Source[], table: Layout = l
     for (const { from, typeOnly, line } of imports.filter(({ from }) => isRelative(from))) {
       const target = folderOf(resolve(path, from))
       if (target === folder || allows(row.imports, target) || (typeOnly && allows(row.types, target))) continue
+      if (target === platformLayer && row.node) continue
       const why = allows(row.types, target) ? `only types from ${target} (write \`import type\`)` : `nothing from ${target}`
       problems.add(
         `${path}:${line} imports ${from}: ${folder} may import ${why}; move the code to a lower layer, or consider changing the layout`
