@@ -17,6 +17,7 @@ import {
   longFiles,
   longFunctions,
   otherEntryPoints,
+  platformLayer,
   type Ratchet,
   spawned
 } from './layout.js'
