@@ -14,9 +14,18 @@ const shellMsMax = 500_000
 
 /** `variablePattern` matches the tokens that may differ from the page. */
 export async function runCommandBlocks(t, blocks, variablePattern = hashToken) {
-  const outputs = (
-    await runInShell(t, blocks.map(({ lines }) => `printf '\\n${blockSeparator}\\n'\n${lines.join('\n')}`).join('\n'))
-  ).split(`\n${blockSeparator}\n`)
+  checkBlockOutputs(t, blocks, await runInShell(t, joinBlocks(blocks)), variablePattern)
+}
+
+/** Returns a bash script that marks each block and each failed command in its output, for `checkBlockOutputs`. */
+export const joinBlocks = (blocks: readonly { readonly lines: readonly string[] }[]): string =>
+  [
+    `exec 2>&1\nset -E\ntrap 'echo "${failureMarker}$BASH_COMMAND"' ERR`,
+    ...blocks.map(({ lines }) => `printf '\\n${blockSeparator}\\n'\n${lines.join('\n')}`)
+  ].join('\n')
+
+export function checkBlockOutputs(t, blocks, output: string, variablePattern = hashToken): void {
+  const outputs = output.split(`\n${blockSeparator}\n`)
   t.equal(outputs.length, blocks.length + 1, 'every block was run')
   for (const [at, { name = 'README.md', line, shown, fails }] of blocks.entries()) {
     const lines = (outputs[at + 1] ?? '').split('\n')
@@ -26,7 +35,8 @@ export async function runCommandBlocks(t, blocks, variablePattern = hashToken) {
       t.strictSame(
         lines.filter(text => text.startsWith(failureMarker)),
         [],
-        `${name}:${line}: no command fails`
+        `${name}:${line}: no command fails`,
+        { lines }
       )
     const { missing } = matchOutput(expected, lines, { free: variablePattern })
     if (missing !== undefined) t.fail(`${name}:${line}: the output should contain "${missing}"`, { lines })
@@ -43,8 +53,7 @@ async function runInShell(t, script) {
   chmodSync(kabuki, 0o755)
   const { NODE_OPTIONS: _, ...env } = process.env
   const PATH = [directory, dirname(kubectlPath()), env.PATH].join(delimiter)
-  const run = text => {
-    const script = `exec 2>&1\nset -E\ntrap 'echo "${failureMarker}$BASH_COMMAND"' ERR\n${text}`
+  const run = script => {
     const stdio = ['ignore', 'pipe', 'inherit']
     const child = spawn('bash', ['-c', script], { cwd: directory, env: { ...env, ...kubectlEnv(directory), PATH }, stdio, detached: true })
     // Kill the whole process group, including the command that hangs.

@@ -1,0 +1,88 @@
+// Runs the README, the quick start and the guides that need no Linux on an emulated system, with the packed tarball
+// installed, and compares the output with the pages. ONLY=REGEXP selects pages by their path.
+
+import assert from 'node:assert/strict'
+import { readdirSync, readFileSync } from 'node:fs'
+import type { Test } from 'tap'
+import { parsePage } from '../docs/parse-page.js'
+import { checkBlockOutputs, joinBlocks } from '../docs/run-commands.js'
+import { type EmulatedSystem, installCommand, runInProject } from './user-project.js'
+
+interface Block {
+  readonly line: number
+  readonly lines: readonly string[]
+  readonly shown: readonly { readonly lines: readonly string[] }[]
+}
+
+/** Commands that the emulation cannot run, and the lines of the page's output that only they print. */
+export interface SkippedCheck {
+  readonly lines: RegExp
+  readonly reason: string
+}
+
+const quickStart = 'docs/getting-started/quick-start.md'
+const linuxGuides = ['run-real-images.md', 'use-several-machines.md']
+const guides = readdirSync('docs/guides').filter(name => !linuxGuides.includes(name))
+export const portablePages: readonly string[] = ['README.md', quickStart, ...guides.map(name => `docs/guides/${name}`)]
+
+/** Adds one subtest for each page. */
+export async function runPages(
+  t: Test,
+  system: EmulatedSystem,
+  { pages = portablePages, skipped = [] }: { readonly pages?: readonly string[]; readonly skipped?: readonly SkippedCheck[] } = {}
+): Promise<void> {
+  for (const name of pages.filter(name => new RegExp(process.env.ONLY ?? '').test(name)))
+    await t.test(`the commands in ${name} work`, { timeout: 0 }, async t => {
+      const isKept = (text: string): boolean => {
+        const skip = skipped.find(({ lines }) => lines.test(text))?.reason
+        if (skip !== undefined) t.pass(text, { skip })
+        return skip === undefined
+      }
+      const text = readFileSync(name, 'utf8')
+      const blocks = [{ line: 0, lines: [installCommand], shown: [] }, ...blocksOf(name, text)].map(block => ({
+        ...block,
+        name,
+        lines: block.lines.filter(isKept).map(withoutWaitingForCtrlC),
+        shown: block.shown.map(({ lines }) => ({ lines: lines.filter(isKept) }))
+      }))
+      checkBlockOutputs(t, blocks, await runInProject(system, joinBlocks(blocks), filesToSave(text)))
+    })
+}
+
+/** Returns the page's `sh` blocks, and the commands in its prose and tables. */
+function blocksOf(name: string, text: string): readonly Block[] {
+  const { blocks } = parsePage(text)
+  assert(blocks.length > 0, `${name} has no sh block`)
+  const find = (pattern: RegExp, toCommand = (found: string): string => found, ...shown: string[]): Block[] => {
+    const matches = [...text.matchAll(pattern)]
+    assert(matches.length > 0, `nothing in ${name} matches ${pattern}`)
+    return matches.map(({ 0: found, index }) => ({
+      line: text.slice(0, index).split('\n').length,
+      lines: [toCommand(found)],
+      shown: [{ lines: shown }]
+    }))
+  }
+  if (name === 'README.md')
+    return [...find(/^npx kabuki demo/gm, undefined, '…recovered…'), ...find(/node --test [^`]+/g, undefined, '… pass 1'), ...blocks]
+  if (name !== quickStart) return blocks
+  return [
+    ...blocks,
+    ...find(/^npx kabuki up .*/gm),
+    ...find(/(?<=^\| `)(?!npx |up )[^`]+/gm, words => `npx kabuki ${words}`),
+    ...find(/^npx kabuki down/gm),
+    ...find(/(?<=^\| `)up [^`]+/gm, words => `npx kabuki ${words} -- node --version`)
+  ]
+}
+
+const filesToSave = (text: string): Record<string, string> =>
+  Object.fromEntries([...text.matchAll(/Save this as `(.+?)`.*?^```\w+\n(.*?)^```/gms)].map(([, name, code]) => [name, code]))
+
+/** The playground serves until Ctrl-C, so it runs in the background while its page is requested. */
+function withoutWaitingForCtrlC(command: string): string {
+  if (!command.startsWith('npx kabuki playground') || command.includes('--out')) return command
+  const request = "require('http').get(process.argv[1], response => process.exit(response.statusCode === 200 ? 0 : 1))"
+  return `${command} >playground.log 2>&1 &
+    for second in $(seq 120); do grep -qs ^http playground.log && break; sleep 1; done
+    cat playground.log
+    node -e "${request}" "$(grep -o '^http://[0-9.:a-z]*' playground.log)"`
+}
