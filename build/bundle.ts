@@ -95,6 +95,7 @@ export async function bundle(): Promise<void> {
   ]
   const metafiles = await Promise.all([
     main,
+    bundleLauncher(outdir),
     ...entryPoints,
     ...compiled,
     bundleLibraries(outdir, checkout, requireBanner),
@@ -140,6 +141,10 @@ function bundleCommand(outdir: string): Promise<Metafile> {
     else addShellLauncher(`${outdir}/kabuki.js`)
     return metafile
   })
+}
+
+async function bundleLauncher(outdir: string): Promise<Metafile> {
+  return (await build({ ...common, entryPoints: [`${root}bin/launcher.js`], outdir, format: 'esm' })).metafile
 }
 
 /**

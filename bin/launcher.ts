@@ -1,0 +1,43 @@
+#!/usr/bin/env node
+// The file that package managers install as the `kabuki` command. It names Node as its interpreter, because their shims
+// on Windows run whatever the first line names.
+//
+// On Linux, a cluster is smaller and faster with settings that Node only reads at launch. `kabuki.js` applies them when
+// a shell runs it (build/bundles/shell-launcher.ts), so this file hands over to it.
+
+import { accessSync, constants, readlinkSync, renameSync, symlinkSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { hasLinuxKernel } from '../lib/runtime/platform/index.js'
+import { launchEnv, launchOptions } from '../lib/runtime/threads/index.js'
+
+const commandUrl = new URL('kabuki.js', import.meta.url)
+const command = fileURLToPath(commandUrl)
+
+/** Points npm's link to this file at `kabuki.js`, so that later runs get the settings without starting Node twice. */
+function retargetLink(link: string): void {
+  try {
+    const target = readlinkSync(link)
+    if (basename(target) !== basename(import.meta.url)) return
+    for (const program of [command, '/bin/sh']) accessSync(program, constants.X_OK)
+    symlinkSync(join(dirname(target), basename(command)), `${link}.${process.pid}`)
+    renameSync(`${link}.${process.pid}`, link)
+  } catch {
+    // There is no link, or the installation is read-only.
+  }
+}
+
+/** Replaces this process with one that has the settings. Before Node 22.15, this run continues without them. */
+function restartWithSettings(): void {
+  const { execve } = process as { execve?: (file: string, args: string[], env: NodeJS.ProcessEnv) => never }
+  const args = [process.execPath, ...launchOptions(), ...process.execArgv, command, ...process.argv.slice(2)]
+  execve?.(process.execPath, args, launchEnv(process.env))
+}
+
+if (hasLinuxKernel) {
+  retargetLink(process.argv[1] as string)
+  // A channel to the parent process would not survive the restart.
+  if (process.argv[2] === 'up' && !process.argv.includes('--detach') && !process.connected) restartWithSettings()
+}
+process.argv[1] = command
+await import(commandUrl.href)
