@@ -51,20 +51,20 @@ async function main(args: readonly string[]): Promise<void> {
  * With kabuki's etcd stand-in, the cluster stores its data in the stand-in's data directory. With a real etcd, the
  * cluster uses that etcd as its store.
  */
-async function resolveStore(flags: ParsedFlags): Promise<Pick<ClusterOptions, 'dataDir' | 'etcd' | 'isUnrecorded'>> {
+async function resolveStore(flags: ParsedFlags): Promise<Pick<ClusterOptions, 'dataDir' | 'skipsSyncs' | 'etcd' | 'isUnrecorded'>> {
   const servers = listValues(flags, 'etcd-servers')
   const [first] = servers
   if (first === undefined) throw new Error('--etcd-servers is required')
-  const dataDir = await new Promise<string | undefined>((resolve, reject) => {
+  const standIn = await new Promise<{ dataDir: string; skipsSyncs: boolean } | undefined>((resolve, reject) => {
     const request = get(`${first}${dataDirPath}`, { timeout: etcdTimeoutMs }, response => {
       let text = ''
       response.setEncoding('utf8').on('data', chunk => (text += chunk))
-      response.on('end', () => resolve(response.statusCode === 200 ? (JSON.parse(text) as { dataDir: string }).dataDir : undefined))
+      response.on('end', () => resolve(response.statusCode === 200 ? JSON.parse(text) : undefined))
     })
     request.on('timeout', () => request.destroy(new Error('it did not respond')))
     request.on('error', error => reject(new Error(`cannot reach etcd at ${first}: ${error.message}`)))
   })
-  if (dataDir !== undefined) return { dataDir: path.join(dataDir, 'kabuki') }
+  if (standIn !== undefined) return { dataDir: path.join(standIn.dataDir, 'kabuki'), skipsSyncs: standIn.skipsSyncs }
   return { etcd: { servers, prefix: lastValue(flags, 'etcd-prefix') ?? '/registry' }, isUnrecorded: true }
 }
 

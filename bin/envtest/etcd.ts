@@ -35,7 +35,7 @@ const flagKinds: FlagKinds = {
   name: 'idle',
   'quota-backend-bytes': 'idle',
   'snapshot-count': 'idle',
-  'unsafe-no-fsync': 'idle switch',
+  'unsafe-no-fsync': 'switch',
   'wal-dir': 'idle'
 }
 
@@ -50,7 +50,7 @@ function main(args: readonly string[]): void {
   const responses: Readonly<Record<string, object>> = {
     '/health': { health: 'true', reason: '' },
     '/version': { etcdserver: '3.6.0', etcdcluster: '3.6.0', kabuki: true },
-    [dataDirPath]: { dataDir }
+    [dataDirPath]: { dataDir, skipsSyncs: lastValue(flags, 'unsafe-no-fsync') === 'true' }
   }
   exitWithParent()
   exitOnSignal()

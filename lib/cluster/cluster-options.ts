@@ -6,6 +6,8 @@ import type { ProvidedCredentials } from './pki/credentials.js'
 export interface ClusterOptions extends Partial<ClusterConfig> {
   /** If undefined, a temporary directory is used and removed with the cluster. */
   readonly dataDir?: string
+  /** Skips the system calls that sync `dataDir`, as etcd's `--unsafe-no-fsync` does. */
+  readonly skipsSyncs?: boolean
   /** The first port to try for the API. If it is taken, the next free port is used. */
   readonly port?: number
   /** Fail if `port` is taken. */

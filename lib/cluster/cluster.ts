@@ -166,6 +166,7 @@ export class Cluster implements ControlledCluster {
     try {
       resources = await claimHostResources({
         dataDir: options.dataDir,
+        skipsSyncs: options.skipsSyncs === true,
         port: options.port ?? portDefault,
         isPortFixed: options.isPortFixed === true,
         pagePort: options.pagePort,

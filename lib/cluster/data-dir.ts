@@ -16,6 +16,7 @@ import {
   serveControlInDataDir
 } from '../io/control/node/index.js'
 import { hasOwnNetwork } from '../io/network/index.js'
+import { needsSync } from '../runtime/platform/index.js'
 import { removeScratch, unlockDirectories } from '../runtime/threads/index.js'
 import type { NodeChanges } from '../topology/index.js'
 import { kabukiCommand } from './format-shell-command.js'
@@ -170,7 +171,7 @@ export function readFacts(dataDir: string): ClusterFacts | undefined {
 /** The new file is synced before it replaces the old one, so that a power loss leaves one of them intact. */
 export function writeFacts(dataDir: string, metadata: ClusterFacts): void {
   const file = path.join(dataDir, metadataFile)
-  fs.writeFileSync(`${file}.tmp`, `${JSON.stringify(metadata)}\n`, { mode: 0o600, flush: true })
+  fs.writeFileSync(`${file}.tmp`, `${JSON.stringify(metadata)}\n`, { mode: 0o600, flush: needsSync(file) })
   fs.renameSync(`${file}.tmp`, file)
 }
 

@@ -3,10 +3,10 @@
 // Guarantee: mounts come only from the options of this start. They are never stored, so no data directory or backup can grant one.
 
 import * as fs from 'node:fs'
-import { homedir } from 'node:os'
 import * as path from 'node:path'
 import { controlSocketPath, isControlFolder } from '../io/control/node/index.js'
 import type { HostMount } from '../kubernetes/kubelet/index.js'
+import { cacheFolder } from '../runtime/platform/index.js'
 import { isWithin } from '../runtime/std/index.js'
 import type { ClusterConfig } from '../topology/index.js'
 import { dataDirDefault } from './format-shell-command.js'
@@ -97,11 +97,6 @@ function checkLinks(mount: Mount, file: string): void {
       rejectMount(mount.text, `pods could redirect the link ${at}: use a path without that link, or add :ro`)
     checkLinks(mount, path.resolve(parent, fs.readlinkSync(at)))
   }
-}
-
-function cacheFolder(): string {
-  const { XDG_CACHE_HOME = '' } = process.env
-  return path.join(path.isAbsolute(XDG_CACHE_HOME) ? XDG_CACHE_HOME : path.resolve(homedir(), '.cache'), 'kabuki')
 }
 
 function rejectMount(text: string, reason: string): never {

@@ -8,6 +8,7 @@ import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type ControlRequest, controlSocketPath, isControlFolder } from '../io/control/node/index.js'
 import { hasOwnNetwork } from '../io/network/index.js'
+import { skipSyncsIn } from '../runtime/platform/index.js'
 import { janitorUrl } from './bundle-urls.js'
 import { holdDataDir, removeTree } from './data-dir.js'
 import { claimFreePort, claimPort } from './free-port.js'
@@ -17,6 +18,7 @@ import { type Janitor, startJanitor } from './namespaces/index.js'
 export interface HostResourceOptions {
   /** If this is undefined, a temporary directory is used. */
   readonly dataDir: string | undefined
+  readonly skipsSyncs: boolean // A temporary directory is never synced.
   readonly port: number // The first port to try for the API.
   readonly isPortFixed: boolean // If set, no other port is tried.
   readonly pagePort: number | undefined // The first port to try for the dashboard, or undefined for no dashboard.
@@ -59,6 +61,7 @@ export async function claimHostResources(options: HostResourceOptions): Promise<
     // `rmdir` removes the directory only if it is empty.
     if (!fs.existsSync(dataDir)) releasers.push(() => fs.promises.rmdir(dataDir).catch(() => undefined))
     releasers.push(await holdDataDir(dataDir, options.handleControl))
+    if (temporary !== undefined || options.skipsSyncs) releasers.push(skipSyncsIn(dataDir))
     await options.beforeWriting()
     if (hasOwnNetwork()) janitor = await startJanitorFor(path.resolve(dataDir), temporary !== undefined)
     releasers.push(() => janitor?.cleanUp())

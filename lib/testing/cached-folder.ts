@@ -2,13 +2,13 @@
 
 import { createHash } from 'node:crypto'
 import * as fs from 'node:fs'
-import * as os from 'node:os'
 import * as path from 'node:path'
+import { cacheFolder } from '../runtime/platform/index.js'
 
 /** `key` is everything that the files depend on. `filesIn` gets the folder's path, and returns the text of each file by its name. */
 export function ensureCachedFolder(name: string, key: unknown, filesIn: (folder: string) => Readonly<Record<string, string>>): string {
   const digest = createHash('sha256').update(JSON.stringify(key)).digest('hex').slice(0, 12)
-  const parent = path.join(process.env.XDG_CACHE_HOME || path.join(os.homedir(), '.cache'), 'kabuki')
+  const parent = cacheFolder()
   const folder = path.join(parent, `${name}-${digest}`)
   if (fs.existsSync(folder)) return folder
   fs.mkdirSync(parent, { recursive: true })

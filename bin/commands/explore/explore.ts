@@ -1,10 +1,10 @@
 // `kabuki explore` finds bugs in an operator by injecting faults. Exit codes: 0 passed, 1 findings, 2 no verdict.
 
 import { writeFileSync } from 'node:fs'
-import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { buildErrorReport, formatJunitReport, formatReportText, type Report } from '../../../lib/explore/analysis/index.js'
 import { type ExploreOptions, exploreAndReport, isModule, toErrorDetails } from '../../../lib/explore/runner/index.js'
+import { cacheFolder } from '../../../lib/runtime/platform/index.js'
 import { emptyJunitFile } from '../../format/clear-junit-file.js'
 import { Interruption } from '../../interrupt-signals.js'
 import { describeError, exitWhenWritten, printError, withNpxPrefix, write, writeError } from '../../output.js'
@@ -114,7 +114,7 @@ async function optionsOf(operands: readonly string[], flags: ExploreFlags): Prom
       ...(runtime !== undefined && { runtime }),
       ...(kubernetesVersion !== undefined && { kubernetesVersion })
     },
-    ...(cache && { cache: join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'kabuki/explore') }),
+    ...(cache && { cache: join(cacheFolder(), 'explore') }),
     ...(!isolate && { isolate }),
     ...(forMs !== undefined && { forMs }),
     ...(patienceMs !== undefined && { patienceMs }),

@@ -8,6 +8,7 @@ import { createHash, randomUUID } from 'node:crypto'
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import type { OpenedVolume, VolumeFiles } from '../../kubernetes/kubelet/index.js'
+import { syncPath } from '../../runtime/platform/index.js'
 import { getOwn } from '../../runtime/std/index.js'
 import { markFileOf } from '../../runtime/threads/index.js'
 import { ignoreErrors } from './descriptor-based-file-handle.js'
@@ -86,10 +87,7 @@ export class PersistentDirectory {
       fs.rmSync(tempPath, { recursive: true, force: true })
     }
     // Sync the parent folders, which may also be new. A container's fsync does not cover directory entries above its volume.
-    for (const up of ['..', '../..', '../../..']) {
-      const folder = await fs.promises.open(path.join(this.path, up))
-      await folder.sync().finally(() => folder.close())
-    }
+    for (const up of ['..', '../..', '../../..']) await syncPath(fs.realpathSync(path.join(this.path, up)))
   }
 
   async remove(): Promise<void> {

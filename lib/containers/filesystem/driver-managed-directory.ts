@@ -6,6 +6,7 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
+import { fileKeyOf } from '../../runtime/platform/index.js'
 import { ignoreErrors, PathHandle, setAccess } from '../directories/index.js'
 import { HostTree, type TreeChange } from './host-directory-tree.js'
 import { attributesOf, type HostInode, type InodeFinder, newInode, type SharedInode } from './host-inodes.js'
@@ -17,10 +18,8 @@ const inodesMax = 65_536
 /** The attributes that containers have set, keyed by device and inode number. */
 const attributeOverrides = new Map<string, SharedInode>()
 
-const keyOf = ({ dev, ino }: fs.Stats): string => `${dev}:${ino}`
-
 const findInode: InodeFinder = (stats, cached) => {
-  const override = attributeOverrides.get(keyOf(stats))
+  const override = attributeOverrides.get(fileKeyOf(stats))
   if (override !== undefined) return override
   return cached === undefined
     ? newInode(attributesOf(stats))
@@ -34,19 +33,19 @@ class ExternalTree extends HostTree {
 
   protected storeAttributes({ stats, inode }: HostInode): void {
     if (stats === undefined) return
-    attributeOverrides.delete(keyOf(stats))
-    attributeOverrides.set(keyOf(stats), inode)
+    attributeOverrides.delete(fileKeyOf(stats))
+    attributeOverrides.set(fileKeyOf(stats), inode)
     if (attributeOverrides.size > inodesMax) attributeOverrides.delete(attributeOverrides.keys().next().value as string)
   }
 
   protected onUnlinked(stats: fs.Stats): void {
-    if (!stats.isFile() || stats.nlink === 1) attributeOverrides.delete(keyOf(stats))
+    if (!stats.isFile() || stats.nlink === 1) attributeOverrides.delete(fileKeyOf(stats))
   }
 }
 
 const findSharedInode: InodeFinder = (stats, cached) => {
   const attributes = { mode: stats.mode & 0o7777, uid: stats.uid, gid: stats.gid }
-  return attributeOverrides.get(keyOf(stats)) ?? (cached === undefined ? newInode(attributes) : { id: cached.id, attributes })
+  return attributeOverrides.get(fileKeyOf(stats)) ?? (cached === undefined ? newInode(attributes) : { id: cached.id, attributes })
 }
 
 class SharedTree extends ExternalTree {
@@ -61,7 +60,7 @@ class SharedTree extends ExternalTree {
     try {
       const isOwned = ignoreErrors(['EINVAL'], () => fs.lchownSync(node.path, uid, gid))
       setAccess(handle, { mode: isOwned ? mode : mode & 0o1777 })
-      if (isOwned && special === undefined) attributeOverrides.delete(keyOf(handle.stats))
+      if (isOwned && special === undefined) attributeOverrides.delete(fileKeyOf(handle.stats))
       else super.storeAttributes(node)
     } finally {
       handle.close()

@@ -8,6 +8,7 @@
 // belong to the user who runs kabuki, and never get a setuid bit.
 
 import * as fs from 'node:fs'
+import { type DiskNames, fileNameRulesOf, syncPath, syncPathBlocking } from '../../runtime/platform/index.js'
 import { isLinkForbidden } from './forbid-escaping-symlinks.js'
 import {
   depthMax,
@@ -17,7 +18,6 @@ import {
   type InodeAttributes,
   type InodeFinder,
   newInode,
-  openNoFollow,
   type SharedInode,
   toFileError,
   withFileErrors,
@@ -40,7 +40,7 @@ export type TreeChange =
   | { readonly op: 'link' | 'move'; readonly path: string; readonly from: string }
   | { readonly op: 'remove'; readonly path: string }
 
-const { O_RDONLY, O_WRONLY } = fs.constants
+const { O_WRONLY } = fs.constants
 const concurrentSyncsMax = 16
 
 export abstract class HostTree extends FileTree {
@@ -55,7 +55,7 @@ export abstract class HostTree extends FileTree {
     const base = fs.realpathSync(folder)
     const stats = fs.statSync(base)
     if (!stats.isDirectory()) throw new FileError('ENOTDIR', base)
-    this.root = new HostDirectory(find(stats, undefined), find, base)
+    this.root = new HostDirectory(find(stats, undefined), find, fileNameRulesOf(base), base)
   }
 
   /** Calls `apply` to make the change on disk, and persists any metadata about it. */
@@ -75,15 +75,16 @@ export abstract class HostTree extends FileTree {
    */
   override enter<N extends Inode>(directory: DirectoryNode, name: string, node: N): N {
     const parent = directory as HostDirectory
-    const hostPath = parent.pathOf(name)
     const path = `${parent.treePath}/${name}`
     if (depthOf(path) > depthMax) throw new FileError('ENAMETOOLONG', `open '${name}'`)
     if (parent.entries.has(name)) throw new FileError('EEXIST', `open '${name}'`)
     if (node.kind === 'link' && isLinkForbidden(this.root.path, node.target)) throw new FileError('EPERM', `symlink '${name}'`)
+    const { diskNames } = parent.entries
+    const { hostPath } = parent.placeFor(name, node.kind === 'link' && diskNames.usesLinkFiles)
     const inode: SharedInode = node instanceof HostFile ? node.inode : newInode(attributesIn(node))
     withFileErrors(`open '${name}'`, () => {
       if (node instanceof HostFile) this.record({ op: 'link', path, from: node.treePath }, () => fs.linkSync(node.path, hostPath))
-      else this.record({ op: 'make', path, kind: node.kind, ...inode.attributes }, () => createOnDisk(node, hostPath))
+      else this.record({ op: 'make', path, kind: node.kind, ...inode.attributes }, () => createOnDisk(node, hostPath, diskNames))
     })
     const created = parent.entries.get(name) as HostInode
     created.inode = inode
@@ -99,7 +100,9 @@ export abstract class HostTree extends FileTree {
   override move(from: DirectoryNode, name: string, to: DirectoryNode, newName: string): void {
     const [source, target] = [from as HostDirectory, to as HostDirectory]
     const node = source.entries.get(name) as HostInode
-    const hostPath = target.pathOf(newName)
+    const { diskNames } = target.entries
+    const replaced = target.entries.get(newName)
+    const { hostPath, diskName } = target.placeFor(newName, diskNames.isLinkFile(node.diskName))
     const path = `${target.treePath}/${newName}`
     const operation = `rename '${name}'`
     // Reject a move that makes any path too deep or too long, because the host could then neither read nor remove it.
@@ -108,10 +111,10 @@ export abstract class HostTree extends FileTree {
         if (depthOf(path + relativePath) > depthMax || isTooLong(hostPath + relativePath)) throw new FileError('ENAMETOOLONG', operation)
       }
     }
-    this.#unlinkEntry(target, newName, () => {
-      withFileErrors(operation, () => this.record({ op: 'move', path, from: node.treePath }, () => fs.renameSync(node.path, hostPath)))
-    })
-    target.entries.adopt(newName, node)
+    const apply = (): void => diskNames.rename(node.path, hostPath, replaced?.path)
+    this.#unlinkEntry(replaced, () => withFileErrors(operation, () => this.record({ op: 'move', path, from: node.treePath }, apply)))
+    source.entries.diskNames.forget(name)
+    target.entries.adopt(newName, diskName, node)
     this.setTime(source)
     this.setTime(target)
   }
@@ -121,22 +124,21 @@ export abstract class HostTree extends FileTree {
     const node = parent.entries.get(name)
     if (node === undefined) return
     const apply = (): void => (node.kind === 'directory' ? fs.rmdirSync(node.path) : fs.unlinkSync(node.path))
-    this.#unlinkEntry(parent, name, () => withFileErrors(`rm '${name}'`, () => this.record({ op: 'remove', path: node.treePath }, apply)))
+    this.#unlinkEntry(node, () => withFileErrors(`rm '${name}'`, () => this.record({ op: 'remove', path: node.treePath }, apply)))
+    parent.entries.diskNames.forget(name)
     this.setTime(parent)
   }
 
-  /** Calls `apply`, which removes or overwrites the named entry, and updates the bookkeeping for the old file. */
-  #unlinkEntry(parent: HostDirectory, name: string, apply: () => void): void {
-    const old = parent.entries.get(name)
+  /** Calls `apply`, which removes or overwrites `old`, and updates the bookkeeping for that file. */
+  #unlinkEntry(old: HostInode | undefined, apply: () => void): void {
     const stats = old?.stats
     if (old === undefined || stats === undefined) return apply()
     // Sync the file first. Its data survives under its other hard links, which are not marked as unsynced.
-    if (stats.isFile() && stats.nlink > 1 && this.unsynced.has(old))
-      withFileErrors(`rm '${name}'`, () => withOpenFile(old.path, O_RDONLY, fs.fsyncSync))
+    if (stats.isFile() && stats.nlink > 1 && this.unsynced.has(old)) withFileErrors(`rm '${old.name}'`, () => syncPathBlocking(old.path))
     apply()
     if (stats.isFile() && stats.nlink === 1) this.#addUsedBytes(-stats.size)
     this.unsynced.delete(old)
-    parent.entries.forget(name)
+    old.parent?.entries.forget(old.name)
     this.onUnlinked(stats)
   }
 
@@ -160,7 +162,7 @@ export abstract class HostTree extends FileTree {
   /** File times follow the cluster's clock, like the commands that compare them. */
   override setTime(node: Inode, mtimeMs = this.nowMs()): void {
     const hostNode = node as HostInode
-    if (hostNode.kind !== 'link') this.unsynced.add(hostNode)
+    if (hostNode.kind !== 'link' || this.root.entries.diskNames.isLinkFile(hostNode.diskName)) this.unsynced.add(hostNode)
     try {
       fs.lutimesSync(hostNode.path, new Date(mtimeMs), new Date(mtimeMs))
     } catch (error) {
@@ -230,16 +232,6 @@ export abstract class HostTree extends FileTree {
   }
 }
 
-/** Calls fsync on a file or directory. The path is opened synchronously, before the promise is returned. */
-export async function syncPath(hostPath: string): Promise<void> {
-  const descriptor = openNoFollow(hostPath, O_RDONLY)
-  try {
-    await new Promise<void>((resolve, reject) => fs.fsync(descriptor, error => (error === null ? resolve() : reject(error))))
-  } finally {
-    fs.closeSync(descriptor)
-  }
-}
-
 const depthOf = (path: string): number => path.split('/').length - 1
 
 function isTooLong(hostPath: string): boolean {
@@ -260,8 +252,8 @@ function attributesIn(node: Inode): InodeAttributes {
 }
 
 /** Devices, pipes and sockets are stored as regular files. */
-function createOnDisk(node: Inode, hostPath: string): void {
+function createOnDisk(node: Inode, hostPath: string, diskNames: DiskNames): void {
   if (node.kind === 'directory') fs.mkdirSync(hostPath)
-  else if (node.kind === 'link') fs.symlinkSync(node.target, hostPath)
+  else if (node.kind === 'link') diskNames.writeLink(hostPath, node.target)
   else fs.closeSync(fs.openSync(hostPath, 'wx'))
 }

@@ -1,13 +1,14 @@
 // Represents the host's files, directories and symlinks as the inodes of a tree. They read the disk on demand and cache
 // no content.
 //
-// The host path of an inode never passes through a symlink. It is built from plain names, each directory in it is
+// The host path of an inode never passes through a symlink. It is built from single names (see `DiskNames`), each directory in it is
 // checked on use, and files are opened with O_NOFOLLOW. Symlinks are resolved only within the container's own view.
 //
 // A directory could be swapped between the check and its use. That is prevented only where real containers write
 // (`symlink-safe-directory-paths.ts`).
 
 import * as fs from 'node:fs'
+import { type DiskEntry, DiskNames, type FileNameRules, isOwnFile, unixModeOf } from '../../runtime/platform/index.js'
 import {
   type DirectoryNode,
   type FileAccess,
@@ -60,7 +61,7 @@ export function toFileError(error: unknown, operation: string): FileError {
 }
 
 /** Opens a file without following a symlink, and without blocking if the host has replaced it with a pipe. */
-export const openNoFollow = (hostPath: string, flags: number): number =>
+const openNoFollow = (hostPath: string, flags: number): number =>
   fs.openSync(hostPath, flags | fs.constants.O_NOFOLLOW | fs.constants.O_NONBLOCK)
 
 export function withOpenFile<T>(hostPath: string, flags: number, use: (descriptor: number) => T): T {
@@ -79,6 +80,7 @@ abstract class HostNode {
   /** This is undefined for the root of a tree and for a removed node. */
   parent: HostDirectory | undefined
   name = ''
+  diskName = ''
 
   constructor(inode: SharedInode) {
     this.inode = inode
@@ -87,7 +89,7 @@ abstract class HostNode {
   /** The path on the host, or undefined if this node or one of its ancestors was removed. */
   get hostPath(): string | undefined {
     const verifiedPath = this.parent?.verifiedPath
-    return verifiedPath === undefined ? undefined : `${verifiedPath}/${this.name}`
+    return verifiedPath === undefined ? undefined : `${verifiedPath}/${this.diskName}`
   }
 
   get path(): string {
@@ -102,8 +104,9 @@ abstract class HostNode {
   }
 
   get stats(): fs.Stats | undefined {
-    const { hostPath } = this
-    return hostPath === undefined ? undefined : lstat(hostPath)
+    const { hostPath, parent } = this
+    if (hostPath === undefined) return undefined
+    return parent === undefined ? lstat(hostPath) : withFileErrors('stat', () => parent.entries.diskNames.stat(hostPath))
   }
 
   get id(): number {
@@ -170,7 +173,8 @@ class HostLink extends HostNode implements LinkNode {
   readonly kind = 'link'
 
   get target(): string {
-    return withFileErrors(`readlink '${this.name}'`, () => fs.readlinkSync(this.path))
+    const { path, parent } = this // A link that has a path also has a parent.
+    return withFileErrors(`readlink '${this.name}'`, () => (parent as HostDirectory).entries.diskNames.readLink(path))
   }
 }
 
@@ -182,9 +186,9 @@ export class HostDirectory extends HostNode implements DirectoryNode {
   readonly #base: string | undefined
 
   /** `base` is the host path, and is given only for the root of a tree. */
-  constructor(inode: SharedInode, find: InodeFinder, base?: string) {
+  constructor(inode: SharedInode, find: InodeFinder, rules: FileNameRules, base?: string) {
     super(inode)
-    this.entries = new HostEntries(this, find)
+    this.entries = new HostEntries(this, find, rules)
     this.#base = base
   }
 
@@ -205,12 +209,13 @@ export class HostDirectory extends HostNode implements DirectoryNode {
     return undefined
   }
 
-  /** Returns the host path for an entry, whether or not it exists. */
-  pathOf(name: string): string {
+  /** Returns where to create or replace an entry. */
+  placeFor(name: string, isLinkFile: boolean): { readonly hostPath: string; readonly diskName: string } {
     const { verifiedPath } = this
     if (verifiedPath === undefined || !isValidEntryName(name))
       throw new FileError(verifiedPath === undefined ? 'ENOENT' : 'EINVAL', `open '${name}'`)
-    return `${verifiedPath}/${name}`
+    const diskName = withFileErrors(`open '${name}'`, () => this.entries.diskNames.choose(verifiedPath, name, isLinkFile))
+    return { hostPath: `${verifiedPath}/${diskName}`, diskName }
   }
 }
 
@@ -221,44 +226,51 @@ export class HostDirectory extends HostNode implements DirectoryNode {
 class HostEntries extends Map<string, Inode> {
   /** The entries that existed when they were last looked up. */
   readonly cache = new Map<string, HostInode>()
+  readonly diskNames: DiskNames
   readonly #directory: HostDirectory
   readonly #find: InodeFinder
 
-  constructor(directory: HostDirectory, find: InodeFinder) {
+  constructor(directory: HostDirectory, find: InodeFinder, rules: FileNameRules) {
     super()
+    this.diskNames = new DiskNames(rules)
     this.#directory = directory
     this.#find = find
   }
 
   override get(name: string): HostInode | undefined {
     const { verifiedPath } = this.#directory
-    return verifiedPath === undefined || !isValidEntryName(name) ? undefined : this.updateEntry(name, lstat(`${verifiedPath}/${name}`))
+    if (verifiedPath === undefined || !isValidEntryName(name)) return undefined
+    const entry = withFileErrors('stat', () => this.diskNames.find(verifiedPath, name))
+    return this.updateEntry(name, entry)
   }
 
   /**
-   * Updates and returns the node for a name, given its stats on disk. Sockets, pipes and devices are hidden, because
+   * Updates and returns the node for a name, given its entry on disk. Sockets, pipes and devices are hidden, because
    * reading them could block forever.
    */
-  updateEntry(name: string, stats: fs.Stats | undefined): HostInode | undefined {
-    const kind = stats && kindOf(stats)
+  updateEntry(name: string, entry: DiskEntry | undefined): HostInode | undefined {
+    const kind = entry && kindOf(entry.stats)
     const cached = this.cache.get(name)
-    if (stats !== undefined && cached !== undefined && cached.kind === kind) {
-      cached.inode = this.#find(stats, cached.inode)
+    if (entry !== undefined && cached !== undefined && cached.kind === kind) {
+      cached.inode = this.#find(entry.stats, cached.inode)
+      cached.diskName = entry.diskName
       return cached
     }
     this.forget(name)
-    if (stats === undefined || kind === undefined) return undefined
-    const inode = this.#find(stats, undefined)
-    const node = kind === 'file' ? new HostFile(inode) : kind === 'link' ? new HostLink(inode) : new HostDirectory(inode, this.#find)
-    this.adopt(name, node)
+    if (entry === undefined || kind === undefined) return undefined
+    const inode = this.#find(entry.stats, undefined)
+    const { rules } = this.diskNames
+    const node = kind === 'file' ? new HostFile(inode) : kind === 'link' ? new HostLink(inode) : new HostDirectory(inode, this.#find, rules)
+    this.adopt(name, entry.diskName, node)
     return node
   }
 
-  adopt(name: string, node: HostInode): void {
+  adopt(name: string, diskName: string, node: HostInode): void {
     node.parent?.entries.forget(node.name)
     this.forget(name)
     node.parent = this.#directory
     node.name = name
+    node.diskName = diskName
     if (node.kind === 'directory') node.isSharedWithRealContainers = this.#directory.isSharedWithRealContainers
     this.cache.set(name, node)
   }
@@ -271,7 +283,8 @@ class HostEntries extends Map<string, Inode> {
 
   names(): readonly string[] {
     const { verifiedPath } = this.#directory
-    return verifiedPath === undefined ? [] : withFileErrors(`scandir '${this.#directory.name}'`, () => fs.readdirSync(verifiedPath))
+    if (verifiedPath === undefined) return []
+    return withFileErrors(`scandir '${this.#directory.name}'`, () => this.diskNames.list(verifiedPath)).filter(isValidEntryName)
   }
 
   override has(name: string): boolean {
@@ -306,7 +319,7 @@ export const kindOf = (stats: fs.Stats): Inode['kind'] | undefined =>
   stats.isFile() ? 'file' : stats.isDirectory() ? 'directory' : stats.isSymbolicLink() ? 'link' : undefined
 
 /** Files of the user who runs kabuki appear in containers as owned by root. */
-export function attributesOf({ mode, uid, gid }: fs.Stats): InodeAttributes {
-  const isOwn = uid === process.getuid?.()
-  return { mode: mode & 0o7777, uid: isOwn ? 0 : uid, gid: isOwn ? 0 : gid }
+export function attributesOf(stats: fs.Stats): InodeAttributes {
+  const isOwn = isOwnFile(stats)
+  return { mode: unixModeOf(stats), uid: isOwn ? 0 : stats.uid, gid: isOwn ? 0 : stats.gid }
 }

@@ -9,6 +9,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { deserialize, serialize } from 'node:v8'
 import { clusterProcessUrl } from '../../cluster/index.js'
+import { isOwnFile } from '../../runtime/platform/index.js'
 import type { RecordedRun } from '../analysis/index.js'
 
 export interface CachedReference {
@@ -47,8 +48,8 @@ export class ReferenceCache {
 
   read(): CachedReference | undefined {
     try {
-      const { uid, size } = fs.statSync(this.#file)
-      if (uid !== process.getuid?.() || size > entryBytesMax) return undefined
+      const stats = fs.statSync(this.#file)
+      if (!isOwnFile(stats) || stats.size > entryBytesMax) return undefined
       fs.utimesSync(this.#file, new Date(), new Date())
       return deserialize(fs.readFileSync(this.#file))
     } catch {

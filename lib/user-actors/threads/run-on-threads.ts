@@ -11,6 +11,7 @@ import { setEnvironmentData } from 'node:worker_threads'
 import { describeFault, type Fault, FaultError, faultKindOf, formatFault, Injector } from '../../faults/index.js'
 import { runSteps, ThreadsHost } from '../../faults/threads/index.js'
 import { machineOf } from '../../runtime/actor/index.js'
+import { skipSyncsIn } from '../../runtime/platform/index.js'
 import { Runtime, TraceMerger } from '../../runtime/threads/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import { type LoadedSystem, RunChecker, type RunVerdict, restartPolicy, turnTimeoutMessage, turnTimeoutMs } from '../index.js'
@@ -56,11 +57,13 @@ export async function runOnThreads(options: ThreadsRunOptions): Promise<ThreadsR
   const dataDir = mkdtempSync(join(tmpdir(), 'kabuki-run-'))
   const remove = (): void => rmSync(dataDir, { recursive: true, force: true, maxRetries: 3 })
   process.once('exit', remove) // This also cleans up when a second Ctrl-C exits the process immediately.
+  const restoreSyncs = skipSyncsIn(dataDir)
   const run = new Run(options, dataDir)
   try {
     return await run.run()
   } finally {
     await run.stop()
+    restoreSyncs()
     remove()
     process.off('exit', remove)
   }

@@ -8,6 +8,7 @@
 import * as fs from 'node:fs'
 import * as posix from 'node:path/posix'
 import { setImmediate } from 'node:timers/promises'
+import { fileKeyOf } from '../../../runtime/platform/index.js'
 import { isDiskFullError } from '../../../runtime/threads/index.js'
 import { HostTree, type TreeChange } from '../host-directory-tree.js'
 import {
@@ -65,18 +66,19 @@ export class VolumeTree extends HostTree {
     return change.op === 'move' ? !exists(change.from) : exists(change.path) !== (change.op === 'remove')
   }
 
-  /** Scans a directory recursively. `counted` holds the inode numbers of hard-linked files whose size was already counted. */
-  async #scan(directory: HostDirectory, indexEntry: IndexEntry | undefined, missing: string[], counted: Set<number>): Promise<void> {
+  /** Scans a directory recursively. `counted` holds the keys of hard-linked files whose size was already counted. */
+  async #scan(directory: HostDirectory, indexEntry: IndexEntry | undefined, missing: string[], counted: Set<string>): Promise<void> {
     const hostPath = directory.path
     if (isRecent(fs.lstatSync(hostPath))) this.unsynced.add(directory)
     for (const name of directory.entries.names()) {
-      const stats = fs.lstatSync(`${hostPath}/${name}`, { throwIfNoEntry: false })
-      const node = directory.entries.updateEntry(name, stats)
-      if (node === undefined || stats === undefined) continue
+      const entry = directory.entries.diskNames.find(hostPath, name)
+      const node = directory.entries.updateEntry(name, entry)
+      if (node === undefined || entry === undefined) continue
+      const { stats } = entry
       const childEntry = indexEntry?.entries?.get(name)
       if (childEntry?.known?.kind === node.kind) node.inode = childEntry.known.inode
-      if (node.kind === 'file' && !counted.has(stats.ino)) this.usedBytes += stats.size
-      if (node.kind === 'file' && stats.nlink > 1) counted.add(stats.ino)
+      if (node.kind === 'file' && !counted.has(fileKeyOf(stats))) this.usedBytes += stats.size
+      if (node.kind === 'file' && stats.nlink > 1) counted.add(fileKeyOf(stats))
       if (node.kind === 'file' && isRecent(stats)) this.unsynced.add(node)
       if (++this.#fileCount % filesPerTurnMax === 0) await setImmediate()
       if (node.kind === 'directory') await this.#scan(node, childEntry, missing, counted)

@@ -9,8 +9,9 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
+import { syncPath, syncPathBlocking } from '../../../runtime/platform/index.js'
 import { crc32c } from '../../../runtime/std/index.js'
-import { syncPath, type TreeChange } from '../host-directory-tree.js'
+import type { TreeChange } from '../host-directory-tree.js'
 import { withOpenFile } from '../host-inodes.js'
 
 /** Thrown when a volume's file is corrupt. The message describes the damage. */
@@ -115,7 +116,7 @@ export class VolumeIndex {
     const temporary = `${this.#file}.tmp`
     try {
       fs.writeFileSync(temporary, bytes, { mode: 0o600 })
-      withOpenFile(temporary, O_RDONLY, fs.fsyncSync)
+      syncPathBlocking(temporary)
       fs.renameSync(temporary, this.#file)
     } catch (error) {
       fs.rmSync(temporary, { force: true })
@@ -124,7 +125,7 @@ export class VolumeIndex {
     this.#bytes = bytes.length
     this.#end = headerBytes + lines.length
     this.isStale = false
-    withOpenFile(fs.realpathSync(path.dirname(this.#file)), O_RDONLY, fs.fsyncSync)
+    syncPathBlocking(fs.realpathSync(path.dirname(this.#file)))
   }
 
   async sync(): Promise<void> {

@@ -14,8 +14,8 @@
 // while it has a name or a hold. Nothing is synced, which is also containerd's default.
 
 import * as fs from 'node:fs'
-import { homedir } from 'node:os'
 import * as path from 'node:path'
+import { cacheFolder } from '../../../runtime/platform/index.js'
 import type { ImageConfig } from '../../registry/index.js'
 import { digestOf } from '../../registry/node/index.js'
 import { type ImageLimits, imagesToEvict, type StoredImage } from '../index.js'
@@ -50,8 +50,8 @@ export class ImageCache {
   readonly folder: string
   readonly limits: ImageLimits
 
-  constructor({ XDG_CACHE_HOME = '', HOME }: NodeJS.ProcessEnv, limits: ImageLimits) {
-    this.folder = path.join(path.isAbsolute(XDG_CACHE_HOME) ? XDG_CACHE_HOME : path.resolve(HOME || homedir(), '.cache'), 'kabuki/images')
+  constructor(env: NodeJS.ProcessEnv, limits: ImageLimits) {
+    this.folder = path.join(cacheFolder(env), 'images')
     this.limits = limits
     this.pins = new ImagePins(`${this.folder}/pins`)
   }

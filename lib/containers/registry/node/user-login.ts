@@ -2,8 +2,8 @@
 
 import { execFile } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
-import { homedir } from 'node:os'
 import * as path from 'node:path'
+import { homeFolder } from '../../../runtime/platform/index.js'
 import { decodeTextFile } from '../../../runtime/std/index.js'
 import { loginFor, parseJsonObject, type RegistryCredentials, type RegistryLogin } from '../index.js'
 import type { Env } from './endpoints.js'
@@ -30,9 +30,12 @@ const runAsChild =
     })
 
 export async function loadUserLogin(registry: string, env: Env, run = runAsChild(env)): Promise<UserLogin> {
+  const home = homeFolder(env)
+  const folder = env.DOCKER_CONFIG || (home && path.join(home, '.docker'))
+  if (folder === undefined) return {}
   let login: RegistryLogin
   try {
-    const file = path.join(env.DOCKER_CONFIG || path.join(env.HOME || homedir(), '.docker'), 'config.json')
+    const file = path.join(folder, 'config.json')
     login = loginFor(decodeTextFile(await readFile(file)), registry)
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException

@@ -16,6 +16,7 @@ import {
   type JournalMark,
   type JournalSegment
 } from '../../actor/index.js'
+import { needsSync, syncPathBlocking } from '../../platform/index.js'
 import { throwIfFailing, throwIfFull } from './disk-faults.js'
 import { JournalMarkFile, readMark } from './journal-synced-position-file.js'
 import { readLargeFile } from './read-large-file.js'
@@ -39,6 +40,7 @@ export class Journal {
   readonly condition: () => DiskCondition | undefined
   readonly #synced: Int32Array
   readonly #mark: JournalMarkFile | undefined
+  readonly #needsSync: boolean
   #descriptor = -1
   #sequence = 0
   #position = 0
@@ -50,6 +52,7 @@ export class Journal {
   constructor(directory: string, synced: SharedArrayBuffer, markFile?: string, condition: Journal['condition'] = () => undefined) {
     this.directory = directory
     this.condition = condition
+    this.#needsSync = needsSync(directory)
     this.#mark = markFile === undefined ? undefined : new JournalMarkFile(markFile)
     this.#synced = new Int32Array(synced)
     fs.mkdirSync(directory, { recursive: true, mode: 0o700 })
@@ -147,7 +150,7 @@ export class Journal {
     throwIfFull(this.condition())
     writeAll(file.descriptor, bytes, offset)
     throwIfFailing(this.condition())
-    fs.fdatasyncSync(file.descriptor)
+    if (this.#needsSync) fs.fdatasyncSync(file.descriptor)
     file.length += bytes.length
   }
 
@@ -156,7 +159,7 @@ export class Journal {
     if (file === undefined || file.length !== length) throw new Error(`${name} was not begun, or is not of ${length} bytes`)
     const target = this.#fileOf(name)
     throwIfFailing(this.condition())
-    fs.fsyncSync(file.descriptor)
+    if (this.#needsSync) fs.fsyncSync(file.descriptor)
     fs.renameSync(temporaryOf(target), target)
     this.#partialFiles.delete(name)
     fs.closeSync(file.descriptor)
@@ -200,7 +203,7 @@ export class Journal {
       throwIfFull(this.condition())
       fs.writeFileSync(descriptor, bytes)
       throwIfFailing(this.condition())
-      fs.fsyncSync(descriptor)
+      if (this.#needsSync) fs.fsyncSync(descriptor)
     } finally {
       fs.closeSync(descriptor)
     }
@@ -294,7 +297,7 @@ export class Journal {
       const size = Math.min(preallocateBytes, until - this.#allocated)
       this.#allocated += fs.writeSync(this.#descriptor, zeros, 0, size, this.#allocated)
     }
-    fs.fsyncSync(this.#descriptor)
+    if (this.#needsSync) fs.fsyncSync(this.#descriptor)
   }
 
   #growSpare(bytes: number): void {
@@ -303,7 +306,7 @@ export class Journal {
     try {
       let length = this.#spareBytes
       while (length < bytes) length += fs.writeSync(descriptor, zeros, 0, Math.min(preallocateBytes, bytes - length))
-      fs.fsyncSync(descriptor)
+      if (this.#needsSync) fs.fsyncSync(descriptor)
       this.#spareBytes = length
     } finally {
       fs.closeSync(descriptor)
@@ -317,7 +320,7 @@ export class Journal {
 
   #sync(): void {
     throwIfFailing(this.condition())
-    fs.fdatasyncSync(this.#descriptor)
+    if (this.#needsSync) fs.fdatasyncSync(this.#descriptor)
     this.#publishSyncState()
   }
 
@@ -327,12 +330,7 @@ export class Journal {
   }
 
   #syncDirectory(): void {
-    const descriptor = fs.openSync(this.directory, 'r')
-    try {
-      fs.fsyncSync(descriptor)
-    } finally {
-      fs.closeSync(descriptor)
-    }
+    syncPathBlocking(fs.realpathSync(this.directory))
   }
 
   #pathOf(sequence: number): string {
@@ -368,7 +366,7 @@ export function undoUnsynced(directory: string, synced: SharedArrayBuffer): numb
   if (lost > 0) {
     const descriptor = fs.openSync(file, 'r+')
     fs.writeSync(descriptor, new Uint8Array(lost), 0, lost, length)
-    fs.fsyncSync(descriptor)
+    if (needsSync(file)) fs.fsyncSync(descriptor)
     fs.closeSync(descriptor)
   }
   for (const name of fs.readdirSync(directory)) if (name.endsWith('.tmp')) fs.unlinkSync(path.join(directory, name))
