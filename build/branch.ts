@@ -1,6 +1,6 @@
 // Commits the built package to the branch `built`, so that npm can install it from git without building it.
 //
-// If a package has scripts, npm first installs its build dependencies: here 500 packages, half of them for the test runner. So the commit
+// If a package has scripts, npm first installs its build dependencies, which are hundreds of packages. So the commit
 // has no scripts and no devDependencies. It has no history, and the work tree and the index stay unchanged.
 
 import { execFileSync } from 'node:child_process'
@@ -8,6 +8,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+
+/** `npm run` names its own script here. On Windows, only a shell can run the `npm` command. */
+const npm = process.env.npm_execpath
+if (npm === undefined) throw new Error('run this script with `npm run branch`')
 
 const branch = 'refs/heads/built'
 const checkout = fileURLToPath(new URL('../../', import.meta.url))
@@ -17,7 +21,7 @@ const run = (command: string, args: readonly string[], env: Readonly<Record<stri
   execFileSync(command, args, { cwd: checkout, encoding: 'utf8', env: { ...process.env, ...env }, maxBuffer: 1 << 26 }).trim()
 
 try {
-  const [{ filename }] = JSON.parse(run('npm', ['pack', '--ignore-scripts', '--json', '--pack-destination', folder])) as [
+  const [{ filename }] = JSON.parse(run(process.execPath, [npm, 'pack', '--ignore-scripts', '--json', '--pack-destination', folder])) as [
     { filename: string }
   ]
   run('tar', ['-xzf', join(folder, filename), '-C', folder])

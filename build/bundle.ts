@@ -1,8 +1,8 @@
 // Bundles the code into a few large files, because a worker thread that loads many small modules starts several times slower.
 
-import { chmodSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { fileURLToPath } from 'node:url'
+import { basename } from 'node:path'
 import { Script } from 'node:vm'
 import { type BuildOptions, build, type Metafile, type Plugin, transform } from 'esbuild'
 import { actorNames as catalog } from '../actors/catalog.js'
@@ -15,9 +15,7 @@ import { addShellLauncher } from './bundles/shell-launcher.js'
 import { warmCaches } from './bundles/warm-code-caches.js'
 import { buildDashboard } from './dashboard/build-dashboard.js'
 import { directImportsPlugin } from './dashboard/bypass-index-modules.js'
-
-const root = fileURLToPath(new URL('../', import.meta.url))
-const checkout = fileURLToPath(new URL('../../', import.meta.url))
+import { checkout, dist, pathPattern } from './paths.js'
 
 /** Supervisors run in the main thread. Controllers, containers and the prober use the bundle of another actor. */
 const threadStarters = catalog.filter(name => !['supervisor', 'controller', 'container', 'prober'].includes(name))
@@ -57,7 +55,7 @@ const upFile = 'command-up.cjs'
 const precompiledUpPlugin: Plugin = {
   name: 'up',
   setup({ onLoad, onResolve }) {
-    onLoad({ filter: /\/bin\/commands\/up\/up\.js$/ }, () => ({ contents: `export const { up } = require('./${upFile}')` }))
+    onLoad({ filter: pathPattern('/bin/commands/up/up[.]ts') }, () => ({ contents: `export const { up } = require('./${upFile}')` }))
     onResolve({ filter: new RegExp(`^\\./${upFile}$`) }, ({ path }) => ({ path, external: true }))
   }
 }
@@ -68,39 +66,15 @@ const precompiledUpPlugin: Plugin = {
  * for the ES module loader.
  */
 export async function bundle(): Promise<void> {
-  const outdir = `${root}bundle`
-  rmSync(outdir, { recursive: true, force: true })
-  const main = bundleCommand(outdir)
-  const compiled = [
-    ...Object.entries(threadBundles).map(([name, actors]) =>
-      compile({ name, file: `thread-${name}.cjs`, contents: threadEntrySource(actors), actors }, outdir)
-    ),
-    compile({ name: 'up', file: upFile, contents: "export { up } from './bin/commands/up/up.js'", actors: [] }, outdir),
-    // The envtest programs are precompiled because tests start them many times.
-    ...['etcd', 'apiserver'].map(name =>
-      compile(
-        {
-          name: `envtest-${name}`,
-          file: `envtest-${name}.cjs`,
-          actors: [],
-          contents: `import { run } from './bin/envtest/${name}.js'\nrun(process.argv.slice(2))`
-        },
-        outdir
-      )
-    )
+  const outdir = `${dist}/bundle`
+  // Each run of esbuild uses all processors. Running them together would only multiply its memory.
+  const metafiles = [
+    await bundlePrograms(outdir),
+    await bundleCommand(outdir),
+    await bundleLauncher(outdir),
+    await bundleLibraries(outdir, checkout, requireBanner),
+    await buildDashboard()
   ]
-  const entryPoints = [
-    bundleEntryPoint('lib/index.js', 'index', outdir),
-    bundleEntryPoint('lib/user-actors/entry-point/index.js', 'actors', outdir)
-  ]
-  const metafiles = await Promise.all([
-    main,
-    bundleLauncher(outdir),
-    ...entryPoints,
-    ...compiled,
-    bundleLibraries(outdir, checkout, requireBanner),
-    buildDashboard()
-  ])
   writeLicenses(metafiles.flat(), checkout, `${outdir}/LICENSES.txt`)
   if (hasSourceMaps) return writeFileSync(`${outdir}/thread-container.cjs`, "require('./thread-containers.cjs')\n")
   writeContainerThread(outdir)
@@ -112,23 +86,23 @@ function bundleCommand(outdir: string): Promise<Metafile> {
   return build({
     ...common,
     entryPoints: [
-      { in: `${root}bin/kabuki.js`, out: 'kabuki' },
-      { in: `${root}actors/catalog.js`, out: 'roster' }, // Released programs pass this file as `rosterUrl`.
-      ...Object.entries(lazyModules).map(([out, file]) => ({ in: `${root}${file}`, out })),
+      { in: 'bin/kabuki.ts', out: 'kabuki' },
+      { in: 'actors/catalog.ts', out: 'roster' }, // Released programs pass this file as `rosterUrl`.
+      ...Object.entries(lazyModules).map(([out, file]) => ({ in: file, out })),
       // The worker entry point for programs that supply their own actor catalog.
-      { in: `${root}lib/cluster/worker-main.js`, out: 'worker-main' },
-      ...['cluster', 'outer', 'janitor'].map(name => ({ in: `${root}bin/${name}-process.js`, out: `${name}-process` })),
-      { in: `${root}lib/testing/clock/node-preload.js`, out: 'clock-preload' },
-      { in: `${root}lib/containers/pod-network/node/tunnel-worker.js`, out: 'tunnel-worker' },
+      { in: 'lib/cluster/worker-main.ts', out: 'worker-main' },
+      ...['cluster', 'outer', 'janitor'].map(name => ({ in: `bin/${name}-process.ts`, out: `${name}-process` })),
+      { in: 'lib/testing/clock/node-preload.ts', out: 'clock-preload' },
+      { in: 'lib/containers/pod-network/node/tunnel-worker.ts', out: 'tunnel-worker' },
       // The worker thread for one machine of `kabuki run`.
-      { in: `${root}lib/user-actors/threads/system-worker.js`, out: 'system-worker' },
+      { in: 'lib/user-actors/threads/system-worker.ts', out: 'system-worker' },
       // The thread pool and the seed runners of `kabuki sim`.
-      { in: `${root}lib/runtime/threads/seed-pool.js`, out: 'seed-pool' },
-      ...['store', 'system', 'cluster'].map(name => ({ in: `${root}lib/simulation/node/${name}-seed.js`, out: `${name}-seed` }))
+      { in: 'lib/runtime/threads/seed-pool.ts', out: 'seed-pool' },
+      ...['store', 'system', 'cluster'].map(name => ({ in: `lib/simulation/node/${name}-seed.ts`, out: `${name}-seed` }))
     ],
     outdir,
     // Bypassing the index modules lets each command load only the code that it calls.
-    plugins: [...common.plugins, precompiledUpPlugin, directImportsPlugin(/\/dist\/(bin|lib\/faults|lib\/user-actors\/threads)\/.*\.js$/)],
+    plugins: [...common.plugins, precompiledUpPlugin, directImportsPlugin(['bin', 'lib/faults', 'lib/user-actors/threads'])],
     splitting: true,
     format: 'esm',
     banner: { js: requireBanner }
@@ -144,56 +118,78 @@ function bundleCommand(outdir: string): Promise<Metafile> {
 }
 
 async function bundleLauncher(outdir: string): Promise<Metafile> {
-  return (await build({ ...common, entryPoints: [`${root}bin/launcher.js`], outdir, format: 'esm' })).metafile
+  return (await build({ ...common, entryPoints: ['bin/launcher.ts'], outdir, format: 'esm' })).metafile
 }
 
-/**
- * Bundles a public entry point of the package. The bundle is CommonJS, because jest uses `require` by default and
- * cannot load an ES module that way. The ES module entry re-exports the same bundle, so both share classes such as
- * `ApiError`. Code that only a server needs is not loaded into the caller's process.
- */
-async function bundleEntryPoint(entryPoint: string, name: string, outdir: string): Promise<Metafile> {
-  const { metafile } = await build({
-    ...common,
-    entryPoints: [`${root}${entryPoint}`],
-    plugins: [...common.plugins, await lazyModulesPlugin([])],
-    outfile: `${outdir}/${name}.cjs`,
-    format: 'cjs',
-    define: { 'import.meta.url': '__moduleUrl' },
-    banner: { js: urlBanner }
-  })
-  const names = Object.keys(createRequire(import.meta.url)(`${outdir}/${name}.cjs`))
-  writeFileSync(`${outdir}/${name}.js`, `import kabuki from './${name}.cjs'\nexport const { ${names.join(', ')} } = kabuki\n`)
-  return metafile
-}
-
-interface CompiledProgram {
+interface Program {
   readonly name: string
   /** The name of the output file to run. */
   readonly file: string
+  /** The source of the entry module. */
   readonly contents: string
-  /** The actors that run in this bundle. */
-  readonly actors: readonly string[]
 }
 
-async function compile({ name, file, contents, actors }: CompiledProgram, outdir: string): Promise<Metafile> {
-  const built = await build({
+const precompiledPrograms: readonly Program[] = [
+  ...Object.entries(threadBundles).map(([name, actors]) => ({ name, file: `thread-${name}.cjs`, contents: threadEntrySource(actors) })),
+  { name: 'up', file: upFile, contents: "export { up } from './bin/commands/up/up.js'" },
+  // The envtest programs are precompiled because tests start them many times.
+  ...['etcd', 'apiserver'].map(name => ({
+    name: `envtest-${name}`,
+    file: `envtest-${name}.cjs`,
+    contents: `import { run } from './bin/envtest/${name}.js'\nrun(process.argv.slice(2))`
+  }))
+]
+
+const entryModulesPlugin: Plugin = {
+  name: 'entry-modules',
+  setup({ onLoad, onResolve }) {
+    for (const { name, contents } of precompiledPrograms) {
+      const filter = new RegExp(`^program:${name}$`)
+      onResolve({ filter }, ({ path }) => ({ path, namespace: 'entry' }))
+      onLoad({ filter, namespace: 'entry' }, () => ({ contents, resolveDir: checkout }))
+    }
+  }
+}
+
+/** The package's public entry points are CommonJS, because jest uses `require` by default and cannot load an ES module that way. */
+const publicEntryPoints = [
+  { in: 'lib/index.ts', out: 'index' },
+  { in: 'lib/user-actors/entry-point/index.ts', out: 'actors' }
+]
+
+/** Creates all CommonJS bundles in one run of esbuild, which then parses each source file only once. */
+async function bundlePrograms(outdir: string): Promise<Metafile> {
+  const { metafile } = await build({
     ...common,
-    stdin: { contents, resolveDir: root },
-    plugins: [...common.plugins, await lazyModulesPlugin(actors)],
-    write: hasSourceMaps,
-    outfile: hasSourceMaps ? `${outdir}/${file}` : `${outdir}/code-${name}.js`,
+    entryPoints: [
+      ...publicEntryPoints,
+      ...precompiledPrograms.map(({ name, file }) => ({ in: `program:${name}`, out: basename(file, '.cjs') }))
+    ],
+    plugins: [entryModulesPlugin, ...common.plugins, lazyModulesPlugin],
+    outdir,
+    outExtension: { '.js': '.cjs' },
     format: 'cjs',
     define: { 'import.meta.url': '__moduleUrl' },
     banner: { js: urlBanner }
   })
-  if (hasSourceMaps) return built.metafile
-  const text = escapeNonAscii(await shortenLocalNames(built.outputFiles?.[0]?.text ?? '')).replace(/\bimport\(/g, '__import(')
+  for (const { out } of publicEntryPoints) writeModuleEntryPoint(out, outdir)
+  if (!hasSourceMaps) await Promise.all(precompiledPrograms.map(program => precompile(program, outdir)))
+  return metafile
+}
+
+/** The ES module re-exports the CommonJS bundle, so both share classes such as `ApiError`. */
+function writeModuleEntryPoint(name: string, outdir: string): void {
+  const names = Object.keys(createRequire(import.meta.url)(`${outdir}/${name}.cjs`))
+  writeFileSync(`${outdir}/${name}.js`, `import kabuki from './${name}.cjs'\nexport const { ${names.join(', ')} } = kabuki\n`)
+}
+
+/** Replaces a bundle with a loader, which runs its code with a V8 code cache. */
+async function precompile({ name, file }: Program, outdir: string): Promise<void> {
+  const text = escapeNonAscii(await shortenLocalNames(readFileSync(`${outdir}/${file}`, 'utf8'))).replace(/\bimport\(/g, '__import(')
   const code = `(function (exports, require, module, __filename, __dirname, __import) {${text}\n})`
   writeFileSync(`${outdir}/code-${name}.js`, code)
   writeFileSync(`${outdir}/${coldCacheName(name)}`, new Script(code, { filename: `code-${name}.js` }).createCachedData())
   writeFileSync(`${outdir}/${file}`, loaderSource(name))
-  return built.metafile
 }
 
 /**
@@ -221,7 +217,7 @@ function threadEntrySource(actors: readonly string[]): string {
   const bundled = actors.map(actor => ({ actor, name: actor.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase()) }))
   return `
     import { workerData } from 'node:worker_threads'
-    import { ports } from './lib/cluster/io-port-adapters.js'
+    import { ports } from './lib/cluster/io-port-adapters.ts?${actors.join(',')}'
     import { runWorker } from './lib/runtime/threads/index.js'
     ${bundled.map(({ actor, name }) => `import { ${name} } from './actors/${actor}.js'`).join('\n')}
     const own = { ${bundled.map(({ actor, name }) => `'${actor}': ${name}`).join(', ')} }

@@ -4,6 +4,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
+import { tsc } from './paths.js'
 
 const build = fileURLToPath(new URL('build.js', import.meta.url))
 let isBundling = false
@@ -20,7 +21,7 @@ async function bundle(): Promise<void> {
   isBundling = false
 }
 
-const compiler = spawn('tsc', ['-b', '--watch', '--preserveWatchOutput'], { stdio: ['ignore', 'pipe', 'inherit'] })
+const compiler = spawn(process.execPath, [tsc, '-b', '--watch', '--preserveWatchOutput'], { stdio: ['ignore', 'pipe', 'inherit'] })
 for await (const line of createInterface({ input: compiler.stdout })) {
   if (line !== '') console.log(line)
   if (line.includes('Found 0 errors')) void bundle()

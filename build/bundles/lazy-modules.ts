@@ -10,18 +10,19 @@
 import { readFileSync } from 'node:fs'
 import type { Plugin } from 'esbuild'
 import { load } from '../../actors/catalog.js'
+import { pathPattern } from '../paths.js'
 
-/** Maps the name of each separate file to its source module in `dist`. */
+/** Maps the name of each separate file to its source module. */
 export const lazyModules = {
-  ports: 'lib/cluster/io-port-adapters.js',
-  server: 'lib/kubernetes/apiserver/index.js',
-  images: 'lib/containers/images/index.js',
-  faults: 'lib/cluster/faults/fault-injector-driver.js',
-  objects: 'lib/cluster/kabuki-api-objects/api-group.js',
-  experiments: 'lib/cluster/control/experiments.js',
-  'first-write': 'lib/cluster/control/write-recovery-time.js',
-  followers: 'lib/cluster/control/clock-follower-coordinator.js',
-  nodes: 'lib/cluster/control/add-remove-nodes.js'
+  ports: 'lib/cluster/io-port-adapters.ts',
+  server: 'lib/kubernetes/apiserver/index.ts',
+  images: 'lib/containers/images/index.ts',
+  faults: 'lib/cluster/faults/fault-injector-driver.ts',
+  objects: 'lib/cluster/kabuki-api-objects/api-group.ts',
+  experiments: 'lib/cluster/control/experiments.ts',
+  'first-write': 'lib/cluster/control/write-recovery-time.ts',
+  followers: 'lib/cluster/control/clock-follower-coordinator.ts',
+  nodes: 'lib/cluster/control/add-remove-nodes.ts'
 } as const
 
 /** The pattern that matches the import specifier of each of these modules. */
@@ -39,25 +40,23 @@ const lazyImports: readonly (readonly [RegExp, keyof typeof lazyModules])[] = [
 
 const portLoader = /^( *'?([\w-]+)'?: .*?)async \(\) => \(await import\('[^']+'\)\)\.\w+(?:\(\))?/gm
 
-/** `actors` are the actors that run in the bundle. */
-export async function lazyModulesPlugin(actors: readonly string[]): Promise<Plugin> {
-  const portLists = await Promise.all(actors.map(async actor => (await load(actor)).ports ?? []))
-  const usedPorts = new Set(portLists.flat().map(({ name }) => name))
-  return {
-    name: 'apart',
-    setup({ onLoad, onResolve }) {
-      onLoad({ filter: /\/lib\/cluster\/io-port-adapters\.js$/ }, ({ path }) => {
-        const text = readFileSync(path, 'utf8')
-        const unmatched = /^.*await import\(.*$/m.exec(text.replace(portLoader, ''))
-        if (unmatched !== null)
-          throw new Error(`every thread would hold this port; write it in one line, as the others are: ${unmatched[0].trim()}`)
-        const contents = text.replace(portLoader, (line: string, before: string, kind: string) =>
-          usedPorts.has(kind) ? line : `${before}async () => (await import('./io-port-adapters.js')).ports['${kind}']()`
-        )
-        return { contents }
-      })
-      for (const [filter, file] of lazyImports)
-        onResolve({ filter }, ({ kind }) => (kind === 'dynamic-import' ? { path: `./${file}.js`, external: true } : undefined))
-    }
+/** A bundle names its actors in a query, as in `io-port-adapters.ts?store,apiserver`, to include their I/O ports. */
+export const lazyModulesPlugin: Plugin = {
+  name: 'lazy-modules',
+  setup({ onLoad, onResolve }) {
+    onLoad({ filter: pathPattern('/lib/cluster/io-port-adapters[.]ts') }, async ({ path, suffix }) => {
+      const actors = await Promise.all((suffix.match(/[^?,]+/g) ?? []).map(load))
+      const usedPorts = new Set(actors.flatMap(({ ports = [] }) => ports.map(({ name }) => name)))
+      const text = readFileSync(path, 'utf8')
+      const unmatched = /^.*await import\(.*$/m.exec(text.replace(portLoader, ''))
+      if (unmatched !== null)
+        throw new Error(`every thread would hold this port; write it in one line, as the others are: ${unmatched[0].trim()}`)
+      const contents = text.replace(portLoader, (line: string, before: string, kind: string) =>
+        usedPorts.has(kind) ? line : `${before}async () => (await import('./io-port-adapters.js')).ports['${kind}']()`
+      )
+      return { contents, loader: 'ts' }
+    })
+    for (const [filter, file] of lazyImports)
+      onResolve({ filter }, ({ kind }) => (kind === 'dynamic-import' ? { path: `./${file}.js`, external: true } : undefined))
   }
 }

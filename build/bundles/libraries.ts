@@ -5,8 +5,8 @@
 // which do not apply to users' installations.
 
 import { mkdirSync, writeFileSync } from 'node:fs'
-import { pathToFileURL } from 'node:url'
 import { build, type Metafile, type Plugin } from 'esbuild'
+import { justBashPrograms } from '../../lib/containers/shell/node/programs/just-bash-programs.js'
 
 interface Library {
   readonly name: string
@@ -82,18 +82,15 @@ export const externalLibrariesPlugin: Plugin = {
  * Leaves out the just-bash commands that our shell never uses, because it has its own version of most. This is possible
  * because just-bash loads each command, and its HTTP client, on first use.
  */
-async function withoutUnusedCommands(root: string): Promise<Plugin> {
-  const { justBashPrograms } = await import(pathToFileURL(`${root}dist/lib/containers/shell/node/programs/just-bash-programs.js`).href)
-  return {
-    name: 'unused',
-    setup({ onResolve, onLoad }) {
-      onResolve({ filter: /^\.\/chunks\// }, ({ path, kind, importer }) => {
-        const isCommand = kind === 'dynamic-import' && /just-bash.dist.bundle.index\.js$/.test(importer)
-        const name = path.replace(/^\.\/chunks\/|-\w+\.js$/g, '')
-        return isCommand && !(name in justBashPrograms) ? { path: 'unused', namespace: 'unused' } : undefined
-      })
-      onLoad({ filter: /./, namespace: 'unused' }, () => ({ contents: "throw new Error('this command of just-bash is not bundled')" }))
-    }
+const withoutUnusedCommands: Plugin = {
+  name: 'unused',
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /^\.\/chunks\// }, ({ path, kind, importer }) => {
+      const isCommand = kind === 'dynamic-import' && /just-bash.dist.bundle.index\.js$/.test(importer)
+      const name = path.replace(/^\.\/chunks\/|-\w+\.js$/g, '')
+      return isCommand && !(name in justBashPrograms) ? { path: 'unused', namespace: 'unused' } : undefined
+    })
+    onLoad({ filter: /./, namespace: 'unused' }, () => ({ contents: "throw new Error('this command of just-bash is not bundled')" }))
   }
 }
 
@@ -108,10 +105,10 @@ export async function bundleLibraries(outdir: string, root: string, requireBanne
   mkdirSync(folder, { recursive: true })
   writeFileSync(`${folder}/package.json`, '{"type":"commonjs"}\n')
   const built = await Promise.all([
-    ...modules.map(async ({ name, file }) =>
+    ...modules.map(({ name, file }) =>
       build({
         ...shared,
-        plugins: [await withoutUnusedCommands(root)],
+        plugins: [withoutUnusedCommands],
         stdin: { contents: `export * from '${name}'`, resolveDir: root },
         outdir: `${outdir}/libraries`,
         entryNames: file.replace(/^libraries\/|\.js$/g, ''),

@@ -6,14 +6,12 @@
 // - the chunks that these share or load later
 
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { basename, join, sep } from 'node:path'
 import { type BuildOptions, build, type Metafile } from 'esbuild'
+import { checkout, dist } from '../paths.js'
 import { directImports } from './bypass-index-modules.js'
 import { recordPlaygroundIntro } from './playground-intro.js'
 
-const root = fileURLToPath(new URL('../../', import.meta.url))
-const checkout = fileURLToPath(new URL('../../../', import.meta.url))
 const web = join(checkout, 'lib/dashboard/web')
 
 const common = {
@@ -31,14 +29,14 @@ const common = {
   logLevel: 'warning'
 } as const satisfies BuildOptions
 
-export async function buildDashboard(outdir = `${root}resources/page`): Promise<readonly Metafile[]> {
+export async function buildDashboard(outdir = `${dist}/resources/page`): Promise<readonly Metafile[]> {
   mkdirSync(outdir, { recursive: true })
   for (const name of readdirSync(outdir)) if (name.startsWith('part-')) rmSync(join(outdir, name))
   const { metafile } = await build({
     ...common,
     entryPoints: [
-      { in: `${root}lib/dashboard/web/start.js`, out: 'start' },
-      { in: `${root}lib/dashboard/web/main.js`, out: 'page' },
+      { in: 'lib/dashboard/web/start.ts', out: 'start' },
+      { in: 'lib/dashboard/web/main.tsx', out: 'page' },
       { in: join(web, 'theme.css'), out: 'page' },
       { in: join(web, 'console/console.css'), out: 'console' },
       { in: join(web, 'views/sequence/sequence.css'), out: 'sequence' }
@@ -49,16 +47,16 @@ export async function buildDashboard(outdir = `${root}resources/page`): Promise<
   const chunks = staticChunksOf(metafile)
   writeFileSync(join(outdir, 'index.html'), withPreloadLinks(readFileSync(join(web, 'index.html'), 'utf8'), chunks))
   for (const name of ['page.js', ...chunks]) addEagerCompileHint(join(outdir, name))
-  const schemas = `${root}resources/schemas.json`
+  const schemas = `${dist}/resources/schemas.json`
   copyFileSync(schemas, join(outdir, 'schemas.json'))
   // The workers are built separately from the dashboard, because shared chunks would make the dashboard load code that
   // only the workers need.
   const workers = await build({
     ...common,
     entryPoints: [
-      { in: `${root}lib/simulation/web/world-worker.js`, out: 'world' },
-      { in: `${root}lib/simulation/web/sim-worker.js`, out: 'sim' },
-      { in: `${root}lib/simulation/web/experiment-worker.js`, out: 'experiment' }
+      { in: 'lib/simulation/web/world-worker.ts', out: 'world' },
+      { in: 'lib/simulation/web/sim-worker.ts', out: 'sim' },
+      { in: 'lib/simulation/web/experiment-worker.ts', out: 'experiment' }
     ],
     outdir,
     define: { 'import.meta.opening': JSON.stringify(await recordPlaygroundIntro(schemas)) }
@@ -67,7 +65,7 @@ export async function buildDashboard(outdir = `${root}resources/page`): Promise<
   const system = await build({
     ...common,
     splitting: false,
-    entryPoints: [{ in: `${root}lib/simulation/web/system-worker.js`, out: 'system' }],
+    entryPoints: [{ in: 'lib/simulation/web/system-worker.ts', out: 'system' }],
     outdir
   })
   return [metafile, workers.metafile, system.metafile]
@@ -77,7 +75,12 @@ export async function buildDashboard(outdir = `${root}resources/page`): Promise<
 function exampleExperiments(): Record<string, string> {
   const folder = join(checkout, 'examples/chaos')
   const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(name => name.endsWith('.yaml'))
-  return Object.fromEntries(names.sort().map(name => [name, readFileSync(join(folder, name), 'utf8')]))
+  return Object.fromEntries(
+    names
+      .map(name => name.replaceAll(sep, '/'))
+      .sort()
+      .map(name => [name, readFileSync(join(folder, name), 'utf8')])
+  )
 }
 
 /** The chunks that the dashboard's script imports statically. */

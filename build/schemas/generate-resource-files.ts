@@ -1,7 +1,7 @@
 // Generates `dist/resources` from upstream's packages.
 //
 // The files are regenerated only when an input changes: `api.txt`, the versions of the packages, the served kinds, the
-// schemas of the kabuki.dev API group, or the compiled generator itself.
+// schemas of the kabuki.dev API group, or the generator itself.
 
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -25,7 +25,8 @@ import {
   operationsFromTemplate,
   selectServedOperations
 } from '../../lib/kubernetes/openapi/index.js'
-import { dist, packageVersion } from '../kubectl-helm-binaries.js'
+import { packageVersion } from '../kubectl-helm-binaries.js'
+import { checkout, dist } from '../paths.js'
 import { clientPackage, readClientModels } from './client-models.js'
 import { etcdClientVersion, readEtcdProtos } from './etcd-protos.js'
 import { kabukiGroupDocuments, kabukiGroupSchemas } from './kabuki-group.js'
@@ -44,7 +45,7 @@ type Content = string | Uint8Array
 /** Brings `dist/resources` up to date. Returns false if it already was. */
 export function buildResources(): boolean {
   const stamp = hashInputs()
-  if (existsSync(stampFile) && readFileSync(stampFile, 'utf8') === stamp) return false
+  if (existsSync(resources) && existsSync(stampFile) && readFileSync(stampFile, 'utf8') === stamp) return false
   rmSync(stampFile, { force: true })
   rmSync(join(resources, 'openapi'), { recursive: true, force: true })
   const [classes, operations] = [readClientModels(), readOperations()]
@@ -99,9 +100,15 @@ function hashInputs(): string {
   const hash = createHash('sha256')
     .update(`${packageVersion(clientPackage)} ${etcdClientVersion()}`)
     .update(readFileSync(apiTableFile))
-  for (const folder of ['build/schemas', 'lib/io/resources/node', 'lib/kubernetes/openapi', 'lib/kubernetes/names']) {
-    const directory = join(dist, folder)
-    for (const file of readdirSync(directory).sort()) if (file.endsWith('.js')) hash.update(readFileSync(join(directory, file)))
+  for (const folder of [
+    'build/schemas',
+    'lib/io/resources/node',
+    'lib/kubernetes/openapi',
+    'lib/kubernetes/names',
+    'lib/runtime/protobuf'
+  ]) {
+    const directory = join(checkout, folder)
+    for (const file of readdirSync(directory).sort()) if (file.endsWith('.ts')) hash.update(readFileSync(join(directory, file)))
   }
   const served = kubernetesVersions.map(version => servedKinds(version).map(({ schemaName, subresources }) => [schemaName, subresources]))
   return hash.update(JSON.stringify([served, kabukiGroupSchemas])).digest('hex')

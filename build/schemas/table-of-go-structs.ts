@@ -6,6 +6,7 @@
 
 import { readFileSync } from 'node:fs'
 import { type KubernetesVersion, kubernetesVersions, latestVersion, minorOf } from '../../lib/kubernetes/feature-gates/index.js'
+import { checkout } from '../paths.js'
 
 /** An attribute without a value maps to the empty string. */
 export type TypeAttributes = Readonly<Record<string, string | undefined>>
@@ -19,7 +20,7 @@ export interface ApiType {
 /** The API types, keyed by short name, such as `core/v1.PodSpec`. */
 export type ApiTypes = ReadonlyMap<string, ApiType>
 
-export const apiTableFile = new URL('../../../build/schemas/api.txt', import.meta.url)
+export const apiTableFile = `${checkout}build/schemas/api.txt`
 
 /** The Go packages that are not below `k8s.io/api`, by their short names. */
 const packages: Readonly<Record<string, string>> = {

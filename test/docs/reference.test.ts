@@ -12,6 +12,8 @@ import { effectsTable } from '../faults/effects/record-and-tabulate-outcomes.js'
 import { renderMutationTestsPage } from '../mutation/docs-page.js'
 import { commandsPage } from './generate-command-reference.js'
 
+const isRecording = process.env.KABUKI_RECORD === '1' || process.argv.includes('--record')
+
 const read = (path: string): string => readFileSync(path, 'utf8')
 const sorted = (names: Iterable<string>): string[] => [...new Set(names)].sort()
 const captures = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(match => match[1])
@@ -36,20 +38,20 @@ function sourcesOf(...folders: string[]): string {
 
 t.test('docs/reference/commands.md matches the command definitions', async t => {
   const page = await commandsPage()
-  if (process.env.KABUKI_RECORD === '1') writeFileSync('docs/reference/commands.md', page)
+  if (isRecording) writeFileSync('docs/reference/commands.md', page)
   t.equal(read('docs/reference/commands.md'), page, 'the page is up to date; `npm run docs` regenerates it')
   for (const flag of ['--twice', '--history', '--oidc-ca-file'])
     t.ok(page.includes(`| \`${flag} `), `the lazily loaded or hidden flag ${flag} is documented`)
 })
 
 t.test('docs/contributing/mutation-tests.md lists the planted bugs', async t => {
-  if (process.env.KABUKI_RECORD === '1') writeFileSync('docs/contributing/mutation-tests.md', renderMutationTestsPage())
+  if (isRecording) writeFileSync('docs/contributing/mutation-tests.md', renderMutationTestsPage())
   t.equal(read('docs/contributing/mutation-tests.md'), renderMutationTestsPage(), 'the page is up to date; `npm run docs` regenerates it')
 })
 
 t.test('docs/reference/faults.md shows the observed effects of faults', async t => {
   const page = read('docs/reference/faults.md').replace(/^\|Fault\|Target\|.*(\n\|.*)*/m, effectsTable)
-  if (process.env.KABUKI_RECORD === '1') writeFileSync('docs/reference/faults.md', page)
+  if (isRecording) writeFileSync('docs/reference/faults.md', page)
   t.ok(read('docs/reference/faults.md').includes(effectsTable()), 'the page is up to date; `npm run docs` regenerates it')
 })
 

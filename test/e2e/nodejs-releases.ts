@@ -6,7 +6,7 @@
 
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import * as path from 'node:path'
-import { dist } from '../../build/kubectl-helm-binaries.js'
+import { dist } from '../../build/paths.js'
 import { run } from './cli-cluster-harness.js'
 
 const npmPackage = `node-${process.platform === 'darwin' && process.arch === 'arm64' ? 'bin-' : ''}${process.platform}-${process.arch}`

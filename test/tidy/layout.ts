@@ -572,6 +572,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   build: {
     imports: [
+      'lib/containers/shell/node',
       'lib/io/resources/node',
       ...of('runtime', 'protobuf threads'),
       ...api,
@@ -614,6 +615,10 @@ export const otherEntryPoints: Readonly<Record<string, { readonly files: readonl
         { files: ['index', 'port'], reason: 'the real implementation of a port is loaded on its own, when an actor needs it' }
       ])
   ),
+  'lib/containers/shell/node': {
+    files: ['index', 'port', 'programs/just-bash-programs'],
+    reason: 'the build bundles only the commands of just-bash that the shell uses'
+  },
   bin: { files: [], reason: 'commands are never imported' },
   'lib/dashboard/web': { files: [], reason: 'the dashboard is bundled for browsers and never imported' },
   'lib/simulation/web': { files: [], reason: 'workers are bundled for browsers and never imported' },
