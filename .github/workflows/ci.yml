@@ -43,21 +43,34 @@ jobs:
       - uses: ./.github/actions/setup
       - run: npm run test:long -- dashboard
 
-  # The unit and simulation tests. Those that need Linux skip themselves. This job has not run yet, so it does not block a change.
-  macos:
-    runs-on: macos-latest
-    timeout-minutes: 30
-    continue-on-error: true
+  # Tests that need Linux skip themselves. Windows checks out with core.autocrlf, and npm runs its scripts in cmd.exe.
+  desktop:
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-latest, macos-latest]
     env:
-      KABUKI_MAY_SKIP: .
+      # The Linux jobs run the tests that need these programs.
+      KABUKI_MAY_SKIP: ETCD|PROMETHEUS
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
           node-version: 22
           cache: npm
-      - run: npm ci --ignore-scripts
-      - run: npm test -- suites/
+      - uses: azure/setup-kubectl@v4
+        with:
+          version: v1.34.3
+      - uses: azure/setup-helm@v4
+        with:
+          version: v4.0.0
+      - run: npm ci
+      - run: npm start -- --ephemeral -- kubectl get nodes
+        shell: bash
+      - run: npm run lint
+      - run: npm test
 
   same:
     needs: test

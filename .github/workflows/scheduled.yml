@@ -37,6 +37,14 @@ jobs:
       - uses: ./.github/actions/setup
         with:
           upstream: true
+      - if: startsWith(matrix.part, 'windows')
+        run: |
+          sudo apt-get install -y --no-install-recommends wine wine64 procps
+          dirname "$MAMBA_EXE" >> "$GITHUB_PATH"
+      - if: startsWith(matrix.part, 'macos')
+        run: sudo apt-get install -y --no-install-recommends procps lsof
+      - if: matrix.part == 'systemd'
+        run: sudo apt-get install -y --no-install-recommends qemu-system-x86 mmdebstrap debian-archive-keyring e2fsprogs
       - run: sudo -E env "PATH=$PATH" npm run test:long -- ${{ matrix.part }}
 
   upstream:
