@@ -4,12 +4,12 @@
 //   all.js --long [PART…]   the parts of `npm run test:long` (parts.ts)
 //   all.js --parts          the names of those parts, as JSON
 //
-// The `tap` command could start the files too, but it loads coverage hooks into every Node process, which takes longer than most files do.
+// The `tap` command is not installed: it loads coverage hooks into every Node process, which takes longer than most files do.
 
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { node } from './e2e/cli-cluster-harness.js'
-import { hasLongTests, jobs, partOf } from './parts.js'
+import { missingClient } from '../build/kubectl-helm-binaries.js'
+import { hasLongTests, jobs, partOf, usesClusterHarness } from './parts.js'
 
 const { values, positionals: chosen } = parseArgs({
   options: { long: { type: 'boolean' }, parts: { type: 'boolean' } },
@@ -23,16 +23,17 @@ if (values.parts) {
 
 const { default: t } = await import('tap')
 const { findTestFiles, ownProcessPrefixes } = await import('./suites/suite.js')
+const noKubectl = missingClient('kubectl')
 const timeoutMs = 1_200_000
 
 function run(test, files: readonly string[], concurrency: number, variables = {}): void {
-  const [command, ...nodeArgs] = node
   const env = { ...process.env, TAP_TIMEOUT: String(timeoutMs / 1000), ...variables }
   test.jobs = concurrency
   if (files.length === 0) test.fail('no test file matches')
   for (const file of files) {
-    const args = [...nodeArgs, fileURLToPath(new URL(file, import.meta.url))]
-    test.spawn(command, args, { buffered: true, env, timeout: timeoutMs }, `dist/test/${file}`)
+    const args = [fileURLToPath(new URL(file, import.meta.url))]
+    const skip = noKubectl && usesClusterHarness(file) && noKubectl
+    test.spawn(process.execPath, args, { buffered: true, env, skip, timeout: timeoutMs }, `dist/test/${file}`)
   }
 }
 

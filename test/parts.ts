@@ -56,15 +56,17 @@ export const jobs = parts.flatMap(part => {
 export const partOf = (file: string): Part => parts.find(({ files }) => files.test(file)) as Part
 
 const root = new URL('./', import.meta.url)
-const long = new URL('long.js', root).href
 
-/** Whether a test file imports `long.ts`, directly or through a helper. `file` is the compiled file's path below `test`. */
-export function hasLongTests(file: string): boolean {
+export const hasLongTests = (file: string): boolean => importsOf(file).has(new URL('long.js', root).href)
+export const usesClusterHarness = (file: string): boolean => importsOf(file).has(new URL('e2e/cli-cluster-harness.js', root).href)
+
+/** Returns the URLs of the helpers that a test file imports, directly or not. `file` is the compiled file's path below `test`. */
+function importsOf(file: string): Set<string> {
   const reached = new Set([new URL(file, root).href])
   for (const url of reached)
     for (const [, path] of readFileSync(new URL(url), 'utf8').matchAll(/^import .*['"](\.[^'"]+\.js)['"];?$/gm)) {
       const { href } = new URL(path, url)
       if (href.startsWith(root.href)) reached.add(href)
     }
-  return reached.has(long)
+  return reached
 }

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { deflateRawSync } from 'node:zlib'
 import t from 'tap'
-import { helmPath, kubectlPath } from '../../build/kubectl-helm-binaries.js'
+import { helmPath, kubectlPath, missingClient } from '../../build/kubectl-helm-binaries.js'
 import { readZipMember } from '../../build/read-file-from-zip.js'
 import { publishedKinds } from '../../build/schemas/served-kinds.js'
 import { readResource } from '../../lib/io/resources/node/port.js'
@@ -206,7 +206,7 @@ t.test('the OpenAPI documents have the extensions and parameters that kubectl ne
 
 t.test(
   'kubectl explain and kubectl apply work from the OpenAPI documents alone',
-  { skip: process.platform !== 'linux' || process.arch !== 'x64' ? 'the executables are for Linux on x86-64' : false },
+  { skip: missingClient('kubectl') || missingClient('helm') },
   async t => {
     const requests: string[] = []
     const patches: string[] = []

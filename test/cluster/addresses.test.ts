@@ -5,6 +5,7 @@ import t from 'tap'
 import { canListen, claimFreePort, claimPort, freePort } from '../../lib/cluster/index.js'
 import { claimAddresses, nodeAddress, podCidr, serviceCidr } from '../../lib/cluster/loopback-ranges.js'
 import { AddressTable, addressTableBytes } from '../../lib/io/network/address-table.js'
+import { skipUnlessLinux } from '../prerequisites.js'
 
 // Simulates a loopback interface, and tracks which addresses are in use.
 function fakeLoopback(allowed = (_: string): boolean => true) {
@@ -42,21 +43,17 @@ t.test('a cluster claims free loopback ranges and keeps them across restarts', a
   t.hasStrict(await claimAddresses({ dataDir: path.join(dir, 'd'), startAt: 0, tryListen: singleAddress.tryListen }), { loopback: 'one' })
 })
 
-t.test(
-  'two clusters claim different ranges on the real loopback interface',
-  { skip: process.platform !== 'linux' && 'not Linux' },
-  async t => {
-    const dataDir = t.testdir()
-    const one = await claimAddresses({ dataDir: `${dataDir}/one`, startAt: 0.9 })
-    const two = await claimAddresses({ dataDir: `${dataDir}/two`, startAt: 0.9 })
-    t.not(one.podOctet, two.podOctet)
-    await one.release()
-    const again = await claimAddresses({ dataDir: `${dataDir}/one`, startAt: 0.1 })
-    t.equal(again.podOctet, one.podOctet)
-    await again.release()
-    await two.release()
-  }
-)
+t.test('two clusters claim different ranges on the real loopback interface', { skip: skipUnlessLinux }, async t => {
+  const dataDir = t.testdir()
+  const one = await claimAddresses({ dataDir: `${dataDir}/one`, startAt: 0.9 })
+  const two = await claimAddresses({ dataDir: `${dataDir}/two`, startAt: 0.9 })
+  t.not(one.podOctet, two.podOctet)
+  await one.release()
+  const again = await claimAddresses({ dataDir: `${dataDir}/one`, startAt: 0.1 })
+  t.equal(again.podOctet, one.podOctet)
+  await again.release()
+  await two.release()
+})
 
 t.test('concurrent claims get distinct ports, which stay reserved until they are released', async t => {
   const first = await freePort('127.0.0.1', 29_000 + (process.pid % 90) * 10)

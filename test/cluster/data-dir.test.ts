@@ -6,6 +6,7 @@ import t from 'tap'
 import { claimDataDir, holdDataDir, readFacts, resumeClusterMs, writeFacts } from '../../lib/cluster/index.js'
 import { callControl, controlSocketPath, serveControl } from '../../lib/io/control/node/index.js'
 import { Journal, syncedBytes, undoUnsynced } from '../../lib/runtime/threads/index.js'
+import { assertMode } from '../host.js'
 
 const root = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-test-'))
 t.teardown(() => fs.rmSync(root, { recursive: true, force: true }))
@@ -54,7 +55,7 @@ const sendRaw = (
 
 t.test('the control socket is private to its owner and responds to each line', async t => {
   const { socket, close } = await startControlServer(newDirectory())
-  t.equal(fs.statSync(socket).mode & 0o777, 0o600)
+  assertMode(t, socket, 0o600)
   t.strictSame(await callControl(socket, { method: 'ping', params: { a: 1 } }, timeoutMs), { method: 'ping', params: { a: 1 }, pid: 4711 })
   await t.rejects(callControl(socket, { method: 'fail', params: {} }, timeoutMs), /^it failed$/)
   const lines = (count: number) => (received: string) => received.split('\n').length > count
@@ -129,7 +130,7 @@ t.test("a cluster leaves nothing in the temporary directory, and other users' fi
 t.test('only one cluster can run in a data directory', async t => {
   const dataDir = path.join(newDirectory(), 'new')
   await claimDataDir(dataDir)
-  t.equal(fs.statSync(dataDir).mode & 0o777, 0o700)
+  assertMode(t, dataDir, 0o700)
   const { socket, close } = await startControlServer(dataDir)
   await t.rejects(claimDataDir(dataDir), {
     message: new RegExp(`a cluster already runs on ${dataDir} \\(pid 4711\\): .*kabuki status --data-dir.*kabuki down --data-dir`)

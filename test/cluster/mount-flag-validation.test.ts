@@ -5,8 +5,9 @@ import { tmpdir } from 'node:os'
 import t from 'tap'
 import { readStartOptions } from '../../bin/commands/up/start-cluster-options.js'
 import { checkMounts } from '../../lib/cluster/index.js'
+import { skipUnlessLinux } from '../prerequisites.js'
 
-t.test('mounts are checked before anything starts', async t => {
+t.test('mounts are checked before anything starts', { skip: skipUnlessLinux }, async t => {
   const home = fs.realpathSync(fs.mkdtempSync(`${tmpdir()}/kabuki-mounts-`))
   t.teardown(() => fs.rmSync(home, { recursive: true }))
   for (const name of ['data/pki', 'data2', 'a:b']) fs.mkdirSync(`${home}/${name}`, { recursive: true })

@@ -10,6 +10,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { isLong } from '../long.js'
+import { skipUnlessUnixShell } from '../prerequisites.js'
 import { hashToken, matchOutput } from './match-output.js'
 import { evaluateSource, findUnsourcedValues, parsePage } from './parse-page.js'
 import { playgroundOutput } from './playground-output.js'
@@ -151,7 +152,7 @@ t.test('every playground link produces the output that its lesson shows', async 
 
 // Commands -------------------------------------------------------------------------------------------
 
-t.test("the lessons' commands run in order on one cluster and print the documented output", async t => {
+t.test("the lessons' commands run in order on one cluster and print the documented output", { skip: skipUnlessUnixShell }, async t => {
   const [start, ...end] = pages.find(({ name }) => name === 'README.md').blocks.filter(({ link }) => link === undefined)
   const lessonBlocks = lessons.flatMap(({ name, blocks }) =>
     blocks.filter(({ link }) => link === undefined).map(block => ({ ...block, name }))

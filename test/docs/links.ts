@@ -3,6 +3,7 @@
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { posix } from 'node:path'
+import { listRecursively } from '../host.js'
 
 export interface TextFile {
   readonly path: string
@@ -14,8 +15,7 @@ export type Exists = (path: string) => boolean
 
 /** Reads the files whose paths match `name`, directly in the root and recursively in the given folders. */
 export function readTextFiles(root: string, folders: readonly string[], name: RegExp): TextFile[] {
-  const below = (folder: string): string[] =>
-    readdirSync(posix.join(root, folder), { recursive: true, encoding: 'utf8' }).map(path => posix.join(folder, path))
+  const below = (folder: string): string[] => listRecursively(posix.join(root, folder)).map(path => posix.join(folder, path))
   return [...readdirSync(root), ...folders.flatMap(below)]
     .filter(path => name.test(path) && !path.includes('node_modules'))
     .map(path => ({ path, text: readFileSync(posix.join(root, path), 'utf8') }))

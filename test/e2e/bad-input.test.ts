@@ -7,6 +7,8 @@ import t from 'tap'
 import { ensurePki } from '../../lib/cluster/index.js'
 import { readKubeconfig } from '../../lib/cluster/pki/kubeconfig.js'
 import { controlSocketPath } from '../../lib/io/control/node/index.js'
+import { assertMode } from '../host.js'
+import { skipUnlessFileModes, skipUnlessLinux } from '../prerequisites.js'
 import { badRequests, configMapJson, configMaps, deployments, existingConfigMap, json } from './bad-requests.js'
 import { TestCluster, until } from './cli-cluster-harness.js'
 import { connectHttp2, type RawRequest, type RawResponse, requestOverHttp1, requestOverHttp2 } from './raw-requests.js'
@@ -126,16 +128,19 @@ t.test('a cluster withstands bad input', { timeout: 600_000 }, async t => {
     t.strictSame(await listObjectVersions(), before)
   })
 
-  await t.test('the cluster listens only on loopback, and only the owner can access keys and the control socket', async t => {
+  await t.test('the cluster listens only on loopback', { skip: skipUnlessLinux }, async t => {
     t.ok(listeningAddressesOf(cluster.process.pid as number).length > 0)
     for (const address of listeningAddressesOf(cluster.process.pid as number)) t.match(address, /^127\./)
+  })
+
+  await t.test('only the owner can access keys and the control socket', { skip: skipUnlessFileModes }, async t => {
     const exposedFiles = listFiles(dataDir).filter(file => (statSync(file).mode & 0o077) !== 0)
     t.strictSame(
       exposedFiles.filter(file => /key|kubeconfig|sock|segment|disks|snapshot|logs/.test(file)),
       []
     )
-    t.equal(statSync(controlSocketPath(dataDir)).mode & 0o777, 0o600)
-    t.equal(statSync(path.join(dataDir, 'kubeconfig')).mode & 0o777, 0o600)
+    assertMode(t, controlSocketPath(dataDir), 0o600)
+    assertMode(t, path.join(dataDir, 'kubeconfig'), 0o600)
   })
 
   await t.test('a watch from an expired resource version ends with 410', async t => {

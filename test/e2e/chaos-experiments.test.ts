@@ -10,7 +10,7 @@ import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { startCluster } from '../../lib/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
 import { skipUnlessLong } from '../long.js'
-import { command, node, runNode, until } from './cli-cluster-harness.js'
+import { command, runNode, until } from './cli-cluster-harness.js'
 
 const options = { skip: skipUnlessLong }
 const folder = 'examples/chaos'
@@ -67,7 +67,7 @@ t.test('an interrupted experiment heals its own faults and leaves other faults a
   - run: echo $$ > part; mv part pid; exec sleep 600`
   })
   await cluster.chaos.pause('worker-2/kube-proxy')
-  const [program, ...args] = [...node, command, 'chaos', 'run', path.join(directory, 'x.yaml'), '--data-dir', cluster.dataDir]
+  const [program, ...args] = [process.execPath, command, 'chaos', 'run', path.join(directory, 'x.yaml'), '--data-dir', cluster.dataDir]
   const child = spawn(program, args, { stdio: 'ignore' })
   const exit = once(child, 'exit')
   await until('the last step runs', async () => existsSync(path.join(directory, 'pid')), 60_000)

@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url'
 import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
 import type { ClusterStatus } from '../../lib/kubernetes/health/index.js'
+import { skipUnlessSignals } from '../prerequisites.js'
 
 export const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
 
@@ -30,15 +31,15 @@ export interface UpOptions {
   readonly env?: Readonly<Record<string, string>>
 }
 
-/** Runs Node without the test runner's preloaded modules, which are slow to load and not readable by every user. */
-export const node = ['/usr/bin/env', '-u', 'NODE_OPTIONS', process.execPath] as const
+// Preloaded modules are slow to load, and not readable by every user.
+delete process.env.NODE_OPTIONS
 
 const caches = mkdtempSync(path.join(tmpdir(), 'kabuki-kubectl-'))
 process.once('exit', () => rmSync(caches, { recursive: true, force: true }))
 
 /** The environment for one cluster's kubectl. A shared discovery cache could hold the kinds of an earlier cluster on the same port. */
 export const kubectlEnv = (dataDir: string): Record<string, string> => ({
-  KUBECACHEDIR: path.join(caches, dataDir),
+  KUBECACHEDIR: path.join(caches, dataDir.replace(':', '')),
   GOGC: 'off' // kubectl is short-lived, and garbage collection would take a third of its CPU time.
 })
 
@@ -79,8 +80,7 @@ export class TestCluster {
     const startedMs = performance.now()
     const options =
       uid === undefined ? { env: { ...process.env, ...env } } : { uid, gid: uid, env: { PATH: process.env.PATH, HOME: dataDir, ...env } }
-    const [file, ...nodeArgs] = node
-    const child = spawn(file, [...nodeArgs, command, 'up', '--data-dir', dataDir, '--port', String(port), ...args], {
+    const child = spawn(process.execPath, [command, 'up', '--data-dir', dataDir, '--port', String(port), ...args], {
       stdio: ['ignore', 'pipe', 'pipe'],
       ...options
     })
@@ -170,8 +170,15 @@ export class TestCluster {
   async end(signal: NodeJS.Signals = 'SIGTERM'): Promise<number | null> {
     if (this.process.exitCode !== null || this.process.signalCode !== null) return this.process.exitCode
     const exited = new Promise<number | null>(resolve => this.process.once('exit', resolve))
-    this.process.kill(signal)
+    if (skipUnlessSignals && signal !== 'SIGKILL') await this.#stopWithCommand()
+    else this.process.kill(signal)
     return exited
+  }
+
+  /** Stands in for a signal. With `--ephemeral`, only the cluster's output names its directory. */
+  async #stopWithCommand(): Promise<void> {
+    const dataDir = /^ *logs +(.*)[\\/]logs$/m.exec(this.output)?.[1] ?? this.dataDir
+    if ((await runNode([command, 'down', '--data-dir', dataDir])).code !== 0) this.process.kill()
   }
 
   remove(): void {
@@ -194,8 +201,7 @@ export function run(file: string, args: readonly string[], env: Record<string, s
 }
 
 export function runNode(args: readonly string[], env: Record<string, string> = {}, timeoutMs = runTimeoutMs): Promise<Output> {
-  const [file, ...nodeArgs] = node
-  return run(file, [...nodeArgs, ...args], env, timeoutMs)
+  return run(process.execPath, args, env, timeoutMs)
 }
 
 const pauseMs = { first: 50, longest: 400, longestBusy: 5_000, growth: 1.3 }

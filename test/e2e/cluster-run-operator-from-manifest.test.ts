@@ -1,7 +1,7 @@
 // Tests `cluster.run` with an operator's single-file release manifest, as well as `kubeconfigFor` and the client's
 // watch, against a running cluster.
 
-import { execFileSync, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -10,6 +10,7 @@ import t from 'tap'
 import { freePort } from '../../lib/cluster/index.js'
 import { Client, type Program, startCluster } from '../../lib/testing/index.js'
 import { canIsolate } from '../../lib/testing/run/linux-namespaces.js'
+import { isAlive } from '../host.js'
 import { skipUnlessLong } from '../long.js'
 
 const longTest = { skip: skipUnlessLong, timeout: 300_000 }
@@ -74,15 +75,6 @@ async function waitForLog({ user }: Program, log: () => string, pattern: RegExp)
 }
 const waitForLeaseStatus = (program: Program) => waitForLog(program, () => program.log, /lease (\d+)/)
 
-/** Treats a zombie process as dead, because in a container there may be no init process to reap it. */
-function isAlive(pid: number | string): boolean {
-  try {
-    return !execFileSync('ps', ['-o', 'stat=', '-p', String(pid)], { encoding: 'utf8' }).includes('Z')
-  } catch {
-    return false
-  }
-}
-
 t.setTimeout(600_000)
 const cluster = await startCluster({ nodes: 0, threads: 'one' })
 t.teardown(() => cluster.stop())
@@ -91,7 +83,7 @@ const createShop = () => client.create({ apiVersion: 'example.com/v1', kind: 'Sh
 const configMap = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, labels: { watched: 'yes' } } })
 
 async function runScript(script: string, options = {}): Promise<Program> {
-  const program = await cluster.run(['sh', '-c', script], options)
+  const program = await cluster.run([process.execPath, '-e', script], options)
   await until(
     () => program.exits.length > 0,
     () => `${script} does not end`
@@ -144,20 +136,23 @@ t.test('an operator run from its release manifest gets its RBAC permissions, web
 
 t.test('a program starts with a clean environment in which placeholders are substituted', async t => {
   process.env.CLOUD_KEY = 'real'
-  const program = await runScript('echo "$CLOUD_KEY|$HOME|$KUBECONFIG|$GIVEN|{port}" >&2; exit 3', { env: { GIVEN: '{namespace}:{port}' } })
+  const script = `const { CLOUD_KEY, HOME, KUBECONFIG, GIVEN } = process.env
+    console.error([CLOUD_KEY, HOME, KUBECONFIG, GIVEN, {port}].join('|'))
+    process.exitCode = 3`
+  const program = await runScript(script, { env: { GIVEN: '{namespace}:{port}' } })
   const [first, second] = program.ports
   t.not(first, second)
   t.equal(program.log, `|${program.dir}|${program.kubeconfig}|default:${second}|${first}\n`)
   t.strictSame(program.exits, [{ code: 3, signal: null }])
-  const dotted = await cluster.run(['printenv', 'log.level'], { env: { 'log.level': 'debug' } })
+  const dotted = await cluster.run([process.execPath, '-p', 'process.env["log.level"]'], { env: { 'log.level': 'debug' } })
   await until(
     () => dotted.exits.length > 0,
-    () => 'printenv does not end'
+    () => 'the program does not end'
   )
   t.equal(dotted.log, 'debug\n', 'an environment variable is passed even if a shell would drop its name')
   await t.rejects(dotted.replica({ env: {} }), /replica has no option env/)
   await dotted.stop()
-  t.equal((await runScript('yes | head -c 5000000')).log.length, 1 << 20)
+  t.equal((await runScript('console.log("y\\n".repeat(2_500_000))')).log.length, 1 << 20)
 })
 
 t.test('cluster.run and kubeconfigFor reject invalid arguments', async t => {
@@ -166,11 +161,11 @@ t.test('cluster.run and kubeconfigFor reject invalid arguments', async t => {
     [['./none'], {}, /program .\/none not found in .*: build it first/],
     [['sh -c true'], {}, /each argument as a separate string/],
     [[manifests.crds], {}, /make it executable/],
-    [['sh'], { roles: 'a' }, /no option roles/],
-    [['sh'], { isolate: 'true' }, /isolate must be a boolean/],
-    [['sh'], { env: ['A=b'] }, /env must be an object/],
-    [['sh'], { cwd: 'none' }, /folder .*none not found/],
-    [['sh'], { crds: `${folder}/old.yaml` }, /old.yaml: .*olds.example.com: apiextensions.k8s.io\/v1beta1 is not served/]
+    [['node'], { roles: 'a' }, /no option roles/],
+    [['node'], { isolate: 'true' }, /isolate must be a boolean/],
+    [['node'], { env: ['A=b'] }, /env must be an object/],
+    [['node'], { cwd: 'none' }, /folder .*none not found/],
+    [['node'], { crds: `${folder}/old.yaml` }, /old.yaml: .*olds.example.com: apiextensions.k8s.io\/v1beta1 is not served/]
   ] as const)
     await t.rejects(cluster.run(argv, options), expectedError)
   await t.rejects(cluster.kubeconfigFor('manager'), /namespace\/name/)

@@ -8,8 +8,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import type { ActorLine, ClusterStatus } from '../../lib/kubernetes/health/index.js'
+import { tempFolderEnv } from '../host.js'
 import { isLong } from '../long.js'
-import { command, node, type Output, portStart, runNode, TestCluster, until } from './cli-cluster-harness.js'
+import { skipUnlessLinux } from '../prerequisites.js'
+import { command, type Output, portStart, runNode, TestCluster, until } from './cli-cluster-harness.js'
 
 const nobody = 65_534
 const graceMs = 4_000
@@ -59,7 +61,7 @@ t.test('invalid usage fails with an explanation and advice', async t => {
       ['up', '--etcd-port', '2379', '--etcd-servers', 'http://127.0.0.1:1'],
       /'--etcd-servers <urls>' cannot be used with option '--etcd-port <port>'/
     ],
-    [['up', '--data-dir', '/dev/null/x'], /cannot be used as a data directory \(ENOTDIR\): choose another/],
+    [['up', '--data-dir', path.join(command, 'x')], /cannot be used as a data directory \(ENOTDIR\): choose another/],
     [['status', '--data-dir', nowhere], /no cluster is running in .*nowhere: start one with `kabuki up --data-dir/],
     [['down', '--data-dir', nowhere], /no cluster is running in/],
     [['chaos', 'kill', 'control-0/store', '--data-dir', nowhere], /no cluster is running in/],
@@ -69,7 +71,7 @@ t.test('invalid usage fails with an explanation and advice', async t => {
     [['trace', 'save', 'x', '--for', '11m'], /at most 10m/],
     [['chaos', 'kill'], /missing required argument/],
     [['clock', 'advance', 'soon', '--data-dir', nowhere], /a duration such as/],
-    [['kubectl', '--data-dir', nowhere, 'get', 'nodes'], /nowhere\/kubeconfig does not exist: `kabuki up/]
+    [['kubectl', '--data-dir', nowhere, 'get', 'nodes'], /nowhere[\\/]kubeconfig does not exist: `kabuki up/]
   ]
   const brokenDataDir = t.testdir({ kubeconfig: {} })
   mistakes.push([['up', '--data-dir', brokenDataDir, '--port', String(portStart)], /kubeconfig is a directory/])
@@ -132,13 +134,13 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
   })
 
   await t.test('kabuki kubectl runs the kubectl on the PATH', async t => {
-    const env = { PATH: `${path.dirname(kubectlPath())}:${process.env.PATH}` }
+    const env = { PATH: `${path.dirname(kubectlPath())}${path.delimiter}${process.env.PATH}` }
     const inner = (...args: string[]) => runNode([command, 'kubectl', '--data-dir', cluster.dataDir, ...args], env)
     t.match(await inner('get', 'nodes', '-o', 'name'), { code: 0, stdout: /node\/worker-1\nnode\/worker-2\nnode\/worker-3\n/ })
     t.match(await inner('config', 'current-context'), { code: 0, stdout: /kabuki/ })
     t.match(await inner('get', 'pod', 'nobody'), { code: 1, stderr: /NotFound/ }, "kubectl's exit code and stderr are passed through")
     const without = await runNode([command, 'kubectl', '--data-dir', cluster.dataDir, 'version'], { PATH: '/nowhere' })
-    t.match(without, { code: 1, stderr: /kubectl was not found on PATH.*KUBECONFIG=/ })
+    t.match(without, { code: 1, stderr: /kubectl was not found on PATH.*KUBECONFIG ?=/ })
   })
 
   await t.test("a user's module runs as an image, and pods resolve Services by name", async t => {
@@ -363,9 +365,9 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
 
 t.test('kabuki demo and --ephemeral leave no files behind', { timeout: 600_000 }, async t => {
   const directory = t.testdir({ demo: {}, ephemeral: {} })
-  const demo = runNode([command, 'demo'], { TMPDIR: path.join(directory, 'demo') })
+  const demo = runNode([command, 'demo'], tempFolderEnv(path.join(directory, 'demo')))
   const temporary = path.join(directory, 'ephemeral')
-  const cluster = await TestCluster.up({ args: ['--ephemeral'], env: { TMPDIR: temporary } })
+  const cluster = await TestCluster.up({ args: ['--ephemeral'], env: tempFolderEnv(temporary) })
   t.teardown(() => cluster.end('SIGKILL'))
   t.ok(readdirSync(temporary).length > 0)
   t.equal(await cluster.end('SIGINT'), 0)
@@ -413,10 +415,9 @@ function portOf(cluster: TestCluster): number {
  * to read this checkout.
  */
 function unprivilegedSkip(): string | false {
-  if (process.platform !== 'linux') return 'privileged ports are of Linux'
+  if (skipUnlessLinux) return skipUnlessLinux
   if (process.getuid?.() !== 0) return false
-  const [file, ...nodeArgs] = node
-  const tried = spawnSync(file, [...nodeArgs, command, '--version'], {
+  const tried = spawnSync(process.execPath, [command, '--version'], {
     uid: nobody,
     gid: nobody,
     cwd: '/',

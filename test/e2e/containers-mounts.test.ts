@@ -55,10 +55,10 @@ const mounts = [
   'build:/build'
 ]
 
-for (const uid of new Set([process.getuid(), findUserWithSubuids() ?? process.getuid()]))
+for (const uid of new Set([process.getuid?.(), findUserWithSubuids() ?? process.getuid?.()]))
   await t.test(`--mount exposes only the mounted host directories for user ${uid}`, { timeout: 400_000 }, async t => {
     const home = fs.realpathSync(fs.mkdtempSync(`${tmpdir()}/kabuki-mounts-`))
-    const user = uid === process.getuid() ? {} : { uid, gid: uid }
+    const user = uid === process.getuid?.() ? {} : { uid, gid: uid }
     fs.chownSync(home, uid, -1)
     const onHost = (script: string) => execFileSync('sh', ['-ec', script], { cwd: home, encoding: 'utf8', ...user }).trim()
     onHost(files)

@@ -15,9 +15,10 @@ import { freePort } from '../../lib/cluster/free-port.js'
 import { makeAuthority, makeLeaf } from '../../lib/io/crypto/node/x509/generate-keys-and-certificates.js'
 import { Server } from '../compare/api-server-client.js'
 import { skipUnlessLong } from '../long.js'
+import { skipUnlessUnixShell } from '../prerequisites.js'
 import { command, kubectlEnv, portStart, until } from './cli-cluster-harness.js'
 
-const assets = execFileSync(process.execPath, [command, 'envtest'], { encoding: 'utf8' }).trim()
+const assets = skipUnlessUnixShell ? '' : execFileSync(process.execPath, [command, 'envtest'], { encoding: 'utf8' }).trim()
 const validity = { notBefore: new Date(Date.now() - 60_000), notAfter: new Date(Date.now() + 3_600_000) }
 const { NODE_OPTIONS: _, ...env } = process.env
 
@@ -58,152 +59,160 @@ const kubectl = ({ port, cert, key }: ClientConfig, ...args: string[]): Promise<
     execFile(kubectlPath(), [...connectionFlags, ...args], { env: childEnv }, (_error, out, errors) => resolve(out + errors))
   })
 
-t.test('the etcd and kube-apiserver binaries work with the flags that controller-runtime passes', async t => {
-  const directory = t.testdir({ certs: {}, etcd: {} })
-  const file = (name: string): string => path.join(directory, 'certs', name)
-  const authority = makeAuthority(validity)
-  const issueCertificate = async (name: string, organizations: string[], hosts: string[] = []): Promise<void> => {
-    const { certPem, keyPem } = makeLeaf(authority, { commonName: name, organizations, hosts }, validity)
-    writeFileSync(file(`${name}.crt`), certPem)
-    writeFileSync(file(`${name}.key`), keyPem)
+t.test(
+  'the etcd and kube-apiserver binaries work with the flags that controller-runtime passes',
+  { skip: skipUnlessUnixShell },
+  async t => {
+    const directory = t.testdir({ certs: {}, etcd: {} })
+    const file = (name: string): string => path.join(directory, 'certs', name)
+    const authority = makeAuthority(validity)
+    const issueCertificate = async (name: string, organizations: string[], hosts: string[] = []): Promise<void> => {
+      const { certPem, keyPem } = makeLeaf(authority, { commonName: name, organizations, hosts }, validity)
+      writeFileSync(file(`${name}.crt`), certPem)
+      writeFileSync(file(`${name}.key`), keyPem)
+    }
+    await issueCertificate('apiserver', [], ['127.0.0.1', 'localhost'])
+    await issueCertificate('admin', ['system:masters'])
+    await issueCertificate('sa-signer', [])
+    writeFileSync(file('client-cert-auth-ca.crt'), authority.certPem)
+    const etcdPort = await freePort('127.0.0.1', portStart)
+    const port = await freePort('127.0.0.1', etcdPort + 1)
+    const etcdFlags = [
+      `--listen-client-urls=http://127.0.0.1:${etcdPort}`,
+      `--data-dir=${path.join(directory, 'etcd')}`,
+      '--unsafe-no-fsync=true',
+      '--election-timeout=5000', // Test suites commonly set these tuning flags. They have no effect in kabuki.
+      '--quota-backend-bytes=8589934592'
+    ]
+    const flags = [
+      '--allow-privileged=true',
+      '--authorization-mode=RBAC',
+      '--bind-address=127.0.0.1',
+      `--cert-dir=${path.join(directory, 'certs')}`,
+      `--client-ca-file=${file('client-cert-auth-ca.crt')}`,
+      '--disable-admission-plugins=ServiceAccount',
+      `--etcd-servers=http://127.0.0.1:${etcdPort}`,
+      `--secure-port=${port}`,
+      `--service-account-issuer=https://127.0.0.1:${port}/`,
+      `--service-account-key-file=${file('sa-signer.crt')}`,
+      `--service-account-signing-key-file=${file('sa-signer.key')}`,
+      '--service-cluster-ip-range=10.0.0.0/24',
+      `--audit-policy-file=${file('policy.yaml')}`,
+      `--audit-log-path=${file('audit.log')}`,
+      '--feature-gates=MutatingAdmissionPolicy=true',
+      '--runtime-config=admissionregistration.k8s.io/v1beta1=true'
+    ]
+    writeFileSync(file('policy.yaml'), '{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata, users: [jane]}]}')
+    // The shell plays the role of an interrupted test process. It starts etcd and is killed later.
+    const shell = spawn('sh', ['-c', '"$0" "$@" & read line', path.join(assets, 'etcd'), ...etcdFlags], {
+      env,
+      stdio: ['pipe', 'ignore', 'ignore']
+    })
+    await waitForEtcdHealth(etcdPort)
+    const first = start('kube-apiserver', ...flags)
+    t.teardown(() => first.kill('SIGKILL'))
+    await until('the apiserver is healthy', async () => (await getProbeStatus(port, '/healthz')) === 200)
+    const admin = { port, cert: file('admin.crt'), key: file('admin.key') }
+    t.match(await kubectl(admin, 'get', 'ns', 'default', '-o', 'name'), /^namespace\/default$/m)
+    t.match(await kubectl(admin, 'get', 'svc', 'kubernetes', '-o', 'jsonpath={.spec.clusterIP}'), /^10\.0\.0\.1$/)
+    t.match(await kubectl(admin, 'run', 'a', '--image=nginx'), /created/, 'a pod needs no service account')
+    await issueCertificate('jane', ['testers'])
+    const jane = { port, cert: file('jane.crt'), key: file('jane.key') }
+    t.match(await kubectl(jane, 'get', 'pods'), /User "jane" cannot list resource "pods"/)
+    await kubectl(admin, 'create', 'clusterrolebinding', 'testers', '--clusterrole=cluster-admin', '--group=testers')
+    await until('jane may list pods', async () => (await kubectl(jane, 'get', 'pods', '-o', 'name')).includes('pod/a'))
+    t.match(readFileSync(file('audit.log'), 'utf8'), /"username":"jane".*"code":403/)
+    t.match(await kubectl(admin, 'get', 'mutatingadmissionpolicies'), /No resources found/)
+    const owner = await kubectl(admin, 'get', 'pod', 'a', '-o', 'jsonpath={.metadata.uid}')
+    const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name: 'a', uid: owner }]
+    await kubectl(admin, 'create', 'configmap', 'owned')
+    await kubectl(admin, 'patch', 'configmap', 'owned', '-p', JSON.stringify({ metadata: { ownerReferences } }))
+
+    process.kill(-(first.pid as number), 'SIGTERM')
+    await waitForExit(first)
+    const second = start('kube-apiserver', ...flags)
+    t.teardown(() => second.kill('SIGKILL'))
+    await until('the pod is there again', async () => (await kubectl(jane, 'get', 'pods', '-o', 'name')).includes('pod/a'))
+    await kubectl(admin, 'delete', 'pod', 'a', '--force')
+    await until('the ConfigMap that the pod owned is garbage collected', async () =>
+      /NotFound/.test(await kubectl(admin, 'get', 'configmap', 'owned'))
+    )
+
+    shell.kill('SIGKILL')
+    await until(
+      'etcd ended with its parent',
+      async () => (await fetch(`http://127.0.0.1:${etcdPort}/health`).catch(() => undefined)) === undefined
+    )
   }
-  await issueCertificate('apiserver', [], ['127.0.0.1', 'localhost'])
-  await issueCertificate('admin', ['system:masters'])
-  await issueCertificate('sa-signer', [])
-  writeFileSync(file('client-cert-auth-ca.crt'), authority.certPem)
-  const etcdPort = await freePort('127.0.0.1', portStart)
-  const port = await freePort('127.0.0.1', etcdPort + 1)
-  const etcdFlags = [
-    `--listen-client-urls=http://127.0.0.1:${etcdPort}`,
-    `--data-dir=${path.join(directory, 'etcd')}`,
-    '--unsafe-no-fsync=true',
-    '--election-timeout=5000', // Test suites commonly set these tuning flags. They have no effect in kabuki.
-    '--quota-backend-bytes=8589934592'
-  ]
-  const flags = [
-    '--allow-privileged=true',
-    '--authorization-mode=RBAC',
-    '--bind-address=127.0.0.1',
-    `--cert-dir=${path.join(directory, 'certs')}`,
-    `--client-ca-file=${file('client-cert-auth-ca.crt')}`,
-    '--disable-admission-plugins=ServiceAccount',
-    `--etcd-servers=http://127.0.0.1:${etcdPort}`,
-    `--secure-port=${port}`,
-    `--service-account-issuer=https://127.0.0.1:${port}/`,
-    `--service-account-key-file=${file('sa-signer.crt')}`,
-    `--service-account-signing-key-file=${file('sa-signer.key')}`,
-    '--service-cluster-ip-range=10.0.0.0/24',
-    `--audit-policy-file=${file('policy.yaml')}`,
-    `--audit-log-path=${file('audit.log')}`,
-    '--feature-gates=MutatingAdmissionPolicy=true',
-    '--runtime-config=admissionregistration.k8s.io/v1beta1=true'
-  ]
-  writeFileSync(file('policy.yaml'), '{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata, users: [jane]}]}')
-  // The shell plays the role of an interrupted test process. It starts etcd and is killed later.
-  const shell = spawn('sh', ['-c', '"$0" "$@" & read line', path.join(assets, 'etcd'), ...etcdFlags], {
-    env,
-    stdio: ['pipe', 'ignore', 'ignore']
-  })
-  await waitForEtcdHealth(etcdPort)
-  const first = start('kube-apiserver', ...flags)
-  t.teardown(() => first.kill('SIGKILL'))
-  await until('the apiserver is healthy', async () => (await getProbeStatus(port, '/healthz')) === 200)
-  const admin = { port, cert: file('admin.crt'), key: file('admin.key') }
-  t.match(await kubectl(admin, 'get', 'ns', 'default', '-o', 'name'), /^namespace\/default$/m)
-  t.match(await kubectl(admin, 'get', 'svc', 'kubernetes', '-o', 'jsonpath={.spec.clusterIP}'), /^10\.0\.0\.1$/)
-  t.match(await kubectl(admin, 'run', 'a', '--image=nginx'), /created/, 'a pod needs no service account')
-  await issueCertificate('jane', ['testers'])
-  const jane = { port, cert: file('jane.crt'), key: file('jane.key') }
-  t.match(await kubectl(jane, 'get', 'pods'), /User "jane" cannot list resource "pods"/)
-  await kubectl(admin, 'create', 'clusterrolebinding', 'testers', '--clusterrole=cluster-admin', '--group=testers')
-  await until('jane may list pods', async () => (await kubectl(jane, 'get', 'pods', '-o', 'name')).includes('pod/a'))
-  t.match(readFileSync(file('audit.log'), 'utf8'), /"username":"jane".*"code":403/)
-  t.match(await kubectl(admin, 'get', 'mutatingadmissionpolicies'), /No resources found/)
-  const owner = await kubectl(admin, 'get', 'pod', 'a', '-o', 'jsonpath={.metadata.uid}')
-  const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name: 'a', uid: owner }]
-  await kubectl(admin, 'create', 'configmap', 'owned')
-  await kubectl(admin, 'patch', 'configmap', 'owned', '-p', JSON.stringify({ metadata: { ownerReferences } }))
+)
 
-  process.kill(-(first.pid as number), 'SIGTERM')
-  await waitForExit(first)
-  const second = start('kube-apiserver', ...flags)
-  t.teardown(() => second.kill('SIGKILL'))
-  await until('the pod is there again', async () => (await kubectl(jane, 'get', 'pods', '-o', 'name')).includes('pod/a'))
-  await kubectl(admin, 'delete', 'pod', 'a', '--force')
-  await until('the ConfigMap that the pod owned is garbage collected', async () =>
-    /NotFound/.test(await kubectl(admin, 'get', 'configmap', 'owned'))
-  )
-
-  shell.kill('SIGKILL')
-  await until(
-    'etcd ended with its parent',
-    async () => (await fetch(`http://127.0.0.1:${etcdPort}/health`).catch(() => undefined)) === undefined
-  )
-})
-
-t.test("with fabric8's flags, the binaries accept a self-signed client certificate and leave no process after SIGKILL", async t => {
-  const directory = t.testdir({ certs: {}, etcd: {} })
-  const file = (name: string): string => path.join(directory, 'certs', name)
-  for (const [name, hosts] of [
-    ['client', []],
-    ['apiserver', ['127.0.0.1']]
-  ] as const) {
-    const names = hosts.flatMap(host => ['-addext', `subjectAltName=IP:${host}`])
-    const out = ['-keyout', file(`${name}.key`), '-out', file(`${name}.crt`)]
-    const requestArgs = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '1', '-subj', '/O=system:masters/CN=kubernetes-admin']
-    execFileSync('openssl', [...requestArgs, ...names, ...out], { stdio: 'ignore' })
+t.test(
+  "with fabric8's flags, the binaries accept a self-signed client certificate and leave no process after SIGKILL",
+  { skip: skipUnlessUnixShell },
+  async t => {
+    const directory = t.testdir({ certs: {}, etcd: {} })
+    const file = (name: string): string => path.join(directory, 'certs', name)
+    for (const [name, hosts] of [
+      ['client', []],
+      ['apiserver', ['127.0.0.1']]
+    ] as const) {
+      const names = hosts.flatMap(host => ['-addext', `subjectAltName=IP:${host}`])
+      const out = ['-keyout', file(`${name}.key`), '-out', file(`${name}.crt`)]
+      const requestArgs = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '1', '-subj', '/O=system:masters/CN=kubernetes-admin']
+      execFileSync('openssl', [...requestArgs, ...names, ...out], { stdio: 'ignore' })
+    }
+    const etcdPort = await freePort('127.0.0.1', portStart)
+    const port = await freePort('127.0.0.1', etcdPort + 1)
+    const etcd = start(
+      'etcd',
+      '-data-dir',
+      path.join(directory, 'etcd'),
+      '-wal-dir',
+      directory,
+      '--listen-client-urls',
+      `http://127.0.0.1:${etcdPort}`
+    )
+    await waitForEtcdHealth(etcdPort)
+    const issuers = ['--service-account-issuer', 'https://localhost', '--service-account-issuer', file('apiserver.crt')]
+    const keys = ['--service-account-signing-key-file', file('apiserver.key'), '--service-account-key-file', file('apiserver.key')]
+    const certFlags = ['--cert-dir', path.join(directory, 'certs'), '--client-ca-file', file('client.crt')]
+    const addressFlags = [
+      '--etcd-servers',
+      `http://127.0.0.1:${etcdPort}`,
+      '--secure-port',
+      String(port),
+      '--service-cluster-ip-range',
+      '10.0.0.0/24'
+    ]
+    const server = start(
+      'kube-apiserver',
+      '--allow-privileged',
+      ...certFlags,
+      ...issuers,
+      ...keys,
+      ...addressFlags,
+      '--authorization-mode',
+      'RBAC'
+    )
+    await until('the apiserver is ready', async () => (await getProbeStatus(port, '/readyz')) === 200)
+    const client = { port, cert: file('client.crt'), key: file('client.key') }
+    t.match(await kubectl(client, 'get', 'ns', 'default', '-o', 'name'), /^namespace\/default$/m)
+    t.equal(
+      await kubectl(client, 'get', 'serviceaccounts', '-o', 'name'),
+      '',
+      'no default service account is created, as with the upstream binaries'
+    )
+    await kubectl(client, 'create', 'serviceaccount', 'own')
+    t.match(Buffer.from((await kubectl(client, 'create', 'token', 'own')).split('.')[0] ?? '', 'base64').toString(), /"alg":"RS256"/)
+    for (const child of [server, etcd]) {
+      process.kill(child.pid as number, 'SIGKILL')
+      await waitForExit(child)
+      t.throws(() => process.kill(-(child.pid as number), 0), 'its group is empty')
+    }
   }
-  const etcdPort = await freePort('127.0.0.1', portStart)
-  const port = await freePort('127.0.0.1', etcdPort + 1)
-  const etcd = start(
-    'etcd',
-    '-data-dir',
-    path.join(directory, 'etcd'),
-    '-wal-dir',
-    directory,
-    '--listen-client-urls',
-    `http://127.0.0.1:${etcdPort}`
-  )
-  await waitForEtcdHealth(etcdPort)
-  const issuers = ['--service-account-issuer', 'https://localhost', '--service-account-issuer', file('apiserver.crt')]
-  const keys = ['--service-account-signing-key-file', file('apiserver.key'), '--service-account-key-file', file('apiserver.key')]
-  const certFlags = ['--cert-dir', path.join(directory, 'certs'), '--client-ca-file', file('client.crt')]
-  const addressFlags = [
-    '--etcd-servers',
-    `http://127.0.0.1:${etcdPort}`,
-    '--secure-port',
-    String(port),
-    '--service-cluster-ip-range',
-    '10.0.0.0/24'
-  ]
-  const server = start(
-    'kube-apiserver',
-    '--allow-privileged',
-    ...certFlags,
-    ...issuers,
-    ...keys,
-    ...addressFlags,
-    '--authorization-mode',
-    'RBAC'
-  )
-  await until('the apiserver is ready', async () => (await getProbeStatus(port, '/readyz')) === 200)
-  const client = { port, cert: file('client.crt'), key: file('client.key') }
-  t.match(await kubectl(client, 'get', 'ns', 'default', '-o', 'name'), /^namespace\/default$/m)
-  t.equal(
-    await kubectl(client, 'get', 'serviceaccounts', '-o', 'name'),
-    '',
-    'no default service account is created, as with the upstream binaries'
-  )
-  await kubectl(client, 'create', 'serviceaccount', 'own')
-  t.match(Buffer.from((await kubectl(client, 'create', 'token', 'own')).split('.')[0] ?? '', 'base64').toString(), /"alg":"RS256"/)
-  for (const child of [server, etcd]) {
-    process.kill(child.pid as number, 'SIGKILL')
-    await waitForExit(child)
-    t.throws(() => process.kill(-(child.pid as number), 0), 'its group is empty')
-  }
-})
+)
 
-t.test('with --plain there is no garbage collection, namespace finalization or leader election', async t => {
+t.test('with --plain there is no garbage collection, namespace finalization or leader election', { skip: skipUnlessUnixShell }, async t => {
   const plain = execFileSync(process.execPath, [command, 'envtest', '--plain'], { encoding: 'utf8' }).trim()
   const directory = t.testdir({ etcd: {} })
   const file = (name: string): string => path.join(directory, name)
@@ -241,7 +250,7 @@ t.test('with --plain there is no garbage collection, namespace finalization or l
   t.match(rejected.stderr, /--plain runs no controllers and no nodes/)
 })
 
-t.test('the assets folder holds the three executables, and errors name the invalid flag', async t => {
+t.test('the assets folder holds the three executables, and errors name the invalid flag', { skip: skipUnlessUnixShell }, async t => {
   t.strictSame(readdirSync(assets).sort(), ['etcd', 'kube-apiserver', 'kubectl'])
   const run = (...flags: string[]): Promise<string> =>
     new Promise(resolve => execFile(path.join(assets, 'kube-apiserver'), flags, { env }, (_error, out, errors) => resolve(out + errors)))

@@ -24,7 +24,7 @@ const operator = ['--', 'node', 'operator.mjs']
 
 function createProject(t: Test, files: Record<string, string> = {}): string {
   const folder = t.testdir({ node_modules: {}, ...files })
-  symlinkSync(process.cwd(), join(folder, 'node_modules/kabuki'))
+  symlinkSync(process.cwd(), join(folder, 'node_modules/kabuki'), 'junction')
   cpSync('examples/explore', folder, { recursive: true })
   return folder
 }
@@ -42,7 +42,7 @@ function start(cwd: string, args: readonly string[]) {
 const explore = (cwd: string, ...args: string[]) => start(cwd, args).ended
 
 t.test('the bundled command substitutes {port}, and prints the last output of an operator that exits', async t => {
-  const args = ['steps', ...quickFlags, '--', 'sh', '-c', 'echo "listening on $0"; exit 3', '{port}']
+  const args = ['steps', ...quickFlags, '--', 'node', '-e', 'console.log("listening on", process.argv[1]); process.exitCode = 3', '{port}']
   const { code, stderr } = await explore(createProject(t), ...args)
   t.equal(code, 2)
   t.match(stderr, /exited with code 3 at startup.*\| listening on \d{5}/s)

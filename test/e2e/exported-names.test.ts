@@ -1,13 +1,12 @@
 // Tests that every type and value exported by a past release still compiles against the package's type declarations,
 // both from an ES module and from CommonJS.
 
-import { fileURLToPath } from 'node:url'
 import t from 'tap'
+import { tsc } from '../../build/paths.js'
 import * as kabuki from '../../lib/index.js'
 import * as actors from '../../lib/user-actors/entry-point/index.js'
 import { run } from './cli-cluster-harness.js'
 
-const checkout = fileURLToPath(new URL('../../../', import.meta.url))
 const modules = { kabuki, 'kabuki/actors': actors }
 
 /**
@@ -73,7 +72,7 @@ t.test('a program that uses every released export compiles', async t => {
     ...files,
     'tsconfig.json': JSON.stringify({ compilerOptions: { ...compilerOptions, types: ['node'] }, files: Object.keys(files) })
   })
-  t.hasStrict(await run(`${checkout}node_modules/.bin/tsc`, ['-p', folder], {}), { stdout: '', code: 0 })
+  t.hasStrict(await run(process.execPath, [tsc, '-p', folder], {}), { stdout: '', code: 0 })
 })
 
 t.test('every released value is still exported at run time', async t => {

@@ -7,9 +7,10 @@ import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { runInUserNamespace } from '../../lib/io/namespace/node/index.js'
 import { createTestStore, imageOf, layoutOf, tarOf } from '../containers/image-store/samples.js'
+import { skipUnlessLinux } from '../prerequisites.js'
 import { command } from './cli-cluster-harness.js'
 
-const skip = spawnSync('unshare', ['-Ur', 'true']).status !== 0 && 'NO USER NAMESPACES HERE'
+const skip = skipUnlessLinux || (spawnSync('unshare', ['-Ur', 'true']).status !== 0 && 'NO USER NAMESPACES HERE')
 const fixture = fileURLToPath(new URL('../containers/image-store/fixture-pull.js', import.meta.url))
 
 t.test('an image archive is loaded, listed, unpacked again for a different user ID mapping, and removed', { skip }, async t => {

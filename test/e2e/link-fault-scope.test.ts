@@ -25,7 +25,7 @@ t.teardown(() => fs.rmSync(folder, { recursive: true, force: true }))
 
 const standInImage = 'registry.k8s.io/e2e-test-images/agnhost:2.53'
 const timeoutSeconds = 3
-const portOnHost = process.getuid() === 0 ? 80 : 50_080
+const portOnHost = process.getuid?.() === 0 ? 80 : 50_080
 const isReachableFromHost = (url: string) =>
   new Promise<boolean>(resolve => {
     const options = { agent: false, signal: AbortSignal.timeout(timeoutSeconds * 1000) }

@@ -13,6 +13,7 @@ import * as path from 'node:path'
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
 import { skipUnlessLong } from '../long.js'
+import { skipUnlessLinux } from '../prerequisites.js'
 import { command, portStart, runNode, TestCluster, until } from './cli-cluster-harness.js'
 import { containerSkipReason } from './containers/host-requirements.js'
 
@@ -165,7 +166,9 @@ for (const victim of ['outer', 'inner'])
     t.strictSame(fs.readdirSync(folder), [])
   })
 
-const uid = Number(execFileSync('sh', ['-c', 'id -u "$(head -1 /etc/subuid | cut -d: -f1)" || true'], { encoding: 'utf8', stdio: 'pipe' }))
+const uid = skipUnlessLinux
+  ? 0
+  : Number(execFileSync('sh', ['-c', 'id -u "$(head -1 /etc/subuid | cut -d: -f1)" || true'], { encoding: 'utf8', stdio: 'pipe' }))
 const lacksUser = (process.getuid?.() !== 0 || uid === 0) && 'ONLY AS ROOT, WITH A USER IN /etc/subuid'
 
 t.test('files owned by container users belong to the host user only while the cluster is stopped', { skip: skip || lacksUser }, async t => {

@@ -1,7 +1,7 @@
-// Tests the package as users install it. It is unpacked from its tarball into an empty folder, with no other packages present.
+// Tests the package as users install it. It is installed from its tarball into an empty folder, with no other packages present.
 
-import { execFile } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { exec, execFile } from 'node:child_process'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -10,8 +10,11 @@ import { Script } from 'node:vm'
 import t from 'tap'
 import { cacheName } from '../../build/bundles/code-cache-loader.js'
 import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
+import { tsc } from '../../build/paths.js'
 import { deadLinks, existsIn, readMarkdownPages } from '../docs/links.js'
+import { npmCommand } from '../host.js'
 import { skipUnlessLong } from '../long.js'
+import { skipUnlessLinux } from '../prerequisites.js'
 import { kubectlEnv } from './cli-cluster-harness.js'
 import { installNodeJsRelease, listNodeJsReleases } from './nodejs-releases.js'
 
@@ -22,11 +25,10 @@ t.teardown(() => rmSync(folder, { recursive: true, force: true }))
 const { NODE_OPTIONS: _, ...env } = process.env
 const run = (file: string, ...args: string[]) => promisify(execFile)(file, args, { cwd: folder, env, maxBuffer: 1 << 24 })
 
-const packed = await run('npm', 'pack', checkout, '--ignore-scripts', '--json')
+const packed = await run(...npmCommand, 'pack', checkout, '--ignore-scripts', '--json')
 const [{ filename, unpackedSize }] = JSON.parse(packed.stdout)
-await run('tar', '-xzf', filename)
-await run('mkdir', 'node_modules')
-await run('mv', 'package', 'node_modules/kabuki')
+writeFileSync(path.join(folder, 'package.json'), '{}')
+await run(...npmCommand, 'install', '--offline', '--no-audit', `./${filename}`)
 const installed = path.join(folder, 'node_modules/kabuki')
 
 const script = async (name: string, text: string) => {
@@ -113,7 +115,7 @@ t.test('the type declarations compile with only the Node types installed', async
   }
   writeFileSync(path.join(folder, 'package.json'), '{"type":"module"}')
   writeFileSync(path.join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, files: ['typed.ts'] }))
-  const tscResult = await run(path.join(checkout, 'node_modules/.bin/tsc'), '-p', '.').catch(error => error)
+  const tscResult = await run(process.execPath, tsc, '-p', '.').catch(error => error)
   t.equal(tscResult.stdout, '')
 })
 
@@ -126,7 +128,7 @@ t.test('kabuki/actors works with import and require, and its types have no depen
   for (const file of files) writeFileSync(path.join(folder, file), text)
   const compilerOptions = { module: 'nodenext', lib: ['es2022'], strict: true, declaration: true, types: [], outDir: 'out' }
   writeFileSync(path.join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }))
-  const tscResult = await run(path.join(checkout, 'node_modules/.bin/tsc'), '-p', '.').catch(error => error)
+  const tscResult = await run(process.execPath, tsc, '-p', '.').catch(error => error)
   t.equal(tscResult.stdout, '')
   const both = `import imported from './out/system.mjs'
     import required from './out/system.cjs'
@@ -179,19 +181,18 @@ t.test('startCluster explains why a start failed, also when loaded with require'
   const output = await script(
     'refused.cjs',
     `const { startCluster } = require('kabuki')
-    startCluster({ dataDir: '/dev/null/no' }).catch(error => console.log(error.message))`
+    startCluster({ dataDir: __filename + '/no' }).catch(error => console.log(error.message))`
   )
   t.match(output, /the cluster did not start: .*cannot be used as a data directory/)
 })
 
-t.test('the simulator finds its worker scripts when started through the bin symlink', async t => {
-  const command = path.join(installed, 'dist/bundle/kabuki.js')
-  const link = path.join(folder, 'node_modules/.bin/kabuki') // npm creates the same symlink on install.
-  mkdirSync(path.dirname(link))
-  symlinkSync(command, link)
-  const { stdout } = await run(link, 'sim', '--workload', 'kv', '--seeds', '2')
-  t.match(stdout, /2 seeds/)
-  t.match((await run(process.execPath, command, '--version')).stdout, /^\d/)
+t.test('the installed command runs the simulator, and later runs on Linux go through the shell launcher', async t => {
+  const link = path.join(folder, 'node_modules/.bin/kabuki')
+  const shell = async (args: string) => (await promisify(exec)(`"${link}" ${args}`, { cwd: folder, env })).stdout
+  t.match(readFileSync(path.join(installed, 'dist/bundle/launcher.js'), 'utf8'), /^#!\/usr\/bin\/env node\n/)
+  t.match(await shell('--version'), /^\d/)
+  t.match(readFileSync(link, 'utf8'), /^#!\/bin\/sh\n.*MALLOC_TRIM_THRESHOLD_/s, 'the link is retargeted', { skip: skipUnlessLinux })
+  t.match(await shell('sim --workload kv --seeds 2'), /2 seeds/)
 })
 
 t.test('the playground command works when the install path contains a space', async t => {

@@ -60,7 +60,7 @@ const paths = {
   module: inPod('curl -s caller/web/80 | grep connected'),
   ingress: inPod(`curl -f ${ingress}`),
   hostNodePort: onHost(`http://127.0.0.1:${await nodePortOf('web')}`),
-  hostIngress: onHost(`http://${ingress}:${process.getuid() === 0 ? 80 : 50_080}`)
+  hostIngress: onHost(`http://${ingress}:${process.getuid?.() === 0 ? 80 : 50_080}`)
 }
 for (const [name, works] of Object.entries(paths)) await until(`${name} works`, works)
 

@@ -2,12 +2,15 @@
 // also checks that suggested commands can be pasted into a shell.
 
 import { type ChildProcess, spawn } from 'node:child_process'
-import { chmodSync, existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs'
+import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
+import { pathToFileURL } from 'node:url'
 import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
+import { assertMode, tempFolderEnv } from '../host.js'
 import { skipUnlessLong } from '../long.js'
-import { command, kubectlEnv, node, type Output, portStart, run, runNode, until } from './cli-cluster-harness.js'
+import { skipUnlessSignals, skipUnlessUnixShell } from '../prerequisites.js'
+import { command, kubectlEnv, type Output, portStart, run, runNode, until } from './cli-cluster-harness.js'
 
 const smallClusterArgs = ['--nodes', '0', '--stores', '1']
 
@@ -18,8 +21,7 @@ interface UpProcess {
 }
 
 function spawnUp(args: readonly string[], env: Readonly<Record<string, string>> = {}): UpProcess {
-  const [file, ...nodeArgs] = node
-  const child = spawn(file, [...nodeArgs, command, 'up', ...args], { env: { ...process.env, ...env }, stdio: ['ignore', 'pipe', 'pipe'] })
+  const child = spawn(process.execPath, [command, 'up', ...args], { env: { ...process.env, ...env }, stdio: ['ignore', 'pipe', 'pipe'] })
   t.teardown(() => child.kill('SIGKILL'))
   const output = { stdout: '', stderr: '' }
   child.stdout?.setEncoding('utf8').on('data', text => {
@@ -91,7 +93,7 @@ t.test('kabuki up exits and leaves no files when it is interrupted during startu
   const temporary = path.join(testDir, 'temporary')
   const directories = (): string[] => readdirSync(temporary)
   const down = () => runNode([command, 'down', '--data-dir', path.join(temporary, directories()[0] as string)])
-  const providers = [{ kms: { apiVersion: 'v2', name: 'absent', endpoint: `unix://${testDir}/absent.sock` } }]
+  const providers = [{ kms: { apiVersion: 'v2', name: 'absent', endpoint: `unix://${pathToFileURL(testDir).pathname}/absent.sock` } }]
   const typeMeta = { apiVersion: 'apiserver.config.k8s.io/v1', kind: 'EncryptionConfiguration' }
   writeFileSync(path.join(testDir, 'kms'), JSON.stringify({ ...typeMeta, resources: [{ resources: ['*.*'], providers }] }))
   const missingKmsArgs = ['--nodes', '0', '--stores', '1', '--encryption-provider-config', path.join(testDir, 'kms')]
@@ -105,10 +107,14 @@ t.test('kabuki up exits and leaves no files when it is interrupted during startu
     ['kabuki down before etcd responds', 1, 'waiting for etcd', down]
   ]
   for (const [title, code, awaitedOutput, stop] of stopCases) {
+    if (stop !== down && skipUnlessSignals) {
+      t.pass(title, { skip: skipUnlessSignals })
+      continue
+    }
     // The cluster never becomes ready, because its etcd server or KMS plugin does not exist.
     const neverReadyArgs = awaitedOutput === 'waiting for etcd' ? ['--etcd-servers', 'http://127.0.0.1:1'] : missingKmsArgs
     const args = ['--ephemeral', '--port', String(portStart), ...neverReadyArgs]
-    const instance = spawnUp(args, { TMPDIR: temporary })
+    const instance = spawnUp(args, tempFolderEnv(temporary))
     await until(awaitedOutput, async () => instance.output().includes(awaitedOutput))
     await stop(instance)
     const { stderr, ...ended } = await instance.ended
@@ -120,7 +126,7 @@ t.test('kabuki up exits and leaves no files when it is interrupted during startu
 
 t.test(
   'the cluster and commands tolerate a closed stdout, and suggested commands can be pasted into a shell',
-  { timeout: 300_000 },
+  { skip: skipUnlessUnixShell, timeout: 300_000 },
   async t => {
     const dataDir = path.join(t.testdir(), "it's here")
     mkdirSync(dataDir)
@@ -128,7 +134,7 @@ t.test(
     await until('kabuki up prints its first output', async () => instance.output() !== '')
     instance.process.stdout?.destroy()
     instance.process.stderr?.destroy()
-    const kabuki = [...node, command].map(arg => `'${arg}'`).join(' ')
+    const kabuki = [process.execPath, command].map(arg => `'${arg}'`).join(' ')
     const sh = (line: string): Promise<Output> =>
       run('/bin/bash', ['-o', 'pipefail', '-c', `kabuki() { ${kabuki} "$@"; }; ${line}`], { dataDir })
     const errorOutput = await until('the cluster runs', async () => {
@@ -160,7 +166,7 @@ t.test('a failed start with --detach prints the full error, and makes the data d
   const [foreground, background] = [await runNode(args), await runNode([...args, '--detach'])]
   t.match(foreground.stderr, /scheduler\.yaml:\n {2}\w/)
   t.strictSame(background, foreground)
-  t.equal(statSync(dataDir).mode & 0o777, 0o700)
+  assertMode(t, dataDir, 0o700)
 })
 
 t.test('kabuki up fails on Windows and suggests WSL', async t => {

@@ -1,6 +1,7 @@
 // Tests token authentication. Two pods read the API as their service account, one with the official client and one with
 // curl. Tokens from Secrets and from a token file are also tested.
 
+import { devNull } from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
 import { TestCluster, until } from './cli-cluster-harness.js'
@@ -91,7 +92,7 @@ t.test('clients authenticate with tokens from pods, Secrets and a token file', {
     const token = await until('the token is there', async () => (await cluster.get('secret', 'of-default')).data?.token)
     const server = await cluster.kubectlOk('config', 'view', '-o', 'jsonpath={.clusters[0].cluster.server}')
     const whoAmI = (bearerToken: string) => {
-      const connectionArgs = ['--kubeconfig', '/dev/null', '--server', server, '--insecure-skip-tls-verify', '--token', bearerToken]
+      const connectionArgs = ['--kubeconfig', devNull, '--server', server, '--insecure-skip-tls-verify', '--token', bearerToken]
       return cluster.kubectl(...connectionArgs, 'auth', 'whoami')
     }
     const bearerToken = Buffer.from(token, 'base64').toString()

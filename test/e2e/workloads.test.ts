@@ -28,8 +28,8 @@ t.test('typical workloads can be deployed with the real kubectl', { timeout: 900
     await cluster.end('SIGKILL')
     cluster.remove()
   })
-  for (const { name: namespace, title, run } of scenarios)
-    t.test(title, async t => {
+  for (const { name: namespace, title, skip, run } of scenarios)
+    t.test(title, { skip }, async t => {
       await cluster.kubectlOk('create', 'namespace', namespace)
       const kubectl = (...args) => cluster.kubectlOk('-n', namespace, ...args)
       const apply = (...items) => {

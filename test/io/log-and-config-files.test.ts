@@ -1,11 +1,12 @@
 // Tests the named-files port, which appends to and rotates logs, and rereads configuration files.
 
-import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import t from 'tap'
 import type { LogRotation } from '../../lib/io/config-and-log-files/index.js'
 import { createNamedFilesPort } from '../../lib/io/config-and-log-files/node/port.js'
+import { assertMode } from '../host.js'
 import { PortHarness } from './port-harness.js'
 
 const harness = await PortHarness.start('named-files', async () => createNamedFilesPort, {})
@@ -28,7 +29,7 @@ t.test('a log is rotated before it exceeds its size limit', async t => {
     names.map(name => readFileSync(join(directory, 'logs', name), 'utf8')),
     ['12345\n678\n', 'too long for ten\n', 'a\nb\n']
   )
-  t.equal(statSync(path).mode & 0o777, 0o600, 'only the owner can read the log')
+  assertMode(t, path, 0o600, 'only the owner can read the log')
   t.hasStrict(await harness.ask('append', { path: directory, text: 'x', rotation }), { ok: false, error: { code: 'io' } })
 })
 

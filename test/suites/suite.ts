@@ -4,10 +4,10 @@
 // A file also runs on its own, without changes. While it is being imported here, the tests that it adds to the root are
 // redirected to its subtest.
 
-import { readdirSync } from 'node:fs'
 import t from 'tap'
+import { listRecursively } from '../host.js'
 
-// Otherwise `tap` would load its hooks into every Node process that a test starts, which takes longer than most of them run.
+// The developer's options must not reach the Node processes that tests start.
 delete process.env.NODE_OPTIONS
 
 /** These files run in their own processes, because they start clusters, use all cores, or exit the process. */
@@ -21,7 +21,7 @@ export const ownProcessPrefixes = [
 ]
 
 const root = new URL('../', import.meta.url)
-const names = readdirSync(root, { recursive: true, encoding: 'utf8' })
+const names = listRecursively(root)
 const files = names.filter(name => name.endsWith('.test.js')).sort()
 
 /** Returns the test files whose path below `test` starts with one of `prefixes` and with none of `without`. */

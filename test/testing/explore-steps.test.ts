@@ -88,7 +88,7 @@ t.test('bad input produces an error report that locates the problem', async t =>
     [{ for: 5 }, /unknown option for;/]
   ]
   for (const [options, message] of cases) {
-    const report = await explore({ steps: at('good.yaml'), command: ['true'], ...options })
+    const report = await explore({ steps: at('good.yaml'), command: [process.execPath, '-e', '0'], ...options })
     t.hasStrict(report, { ok: false, result: 'error', ended: 'error' })
     t.match(report.error.message, message)
   }

@@ -14,6 +14,7 @@ import { loadSystem } from '../../lib/user-actors/index.js'
 import { compile, importCompiled } from '../../lib/user-actors/node/index.js'
 import { runOnThreads } from '../../lib/user-actors/threads/index.js'
 import { skipUnlessLong } from '../long.js'
+import { skipUnlessSignals } from '../prerequisites.js'
 
 const timeout = 120_000
 const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
@@ -120,7 +121,7 @@ t.test('a violated rule or invariant ends the run and is named in the output', {
 
 t.test(
   'saved state survives a kill, and Ctrl-C ends the run with a verdict, a complete trace and no leftover folder',
-  { timeout },
+  { skip: skipUnlessSignals, timeout },
   async t => {
     const [scratch, trace] = [join(directory, 'scratch'), join(directory, 'run.trace')]
     mkdirSync(scratch)

@@ -12,6 +12,7 @@ import { Mount } from '../../../lib/containers/filesystem/mounts.js'
 import type { FileView } from '../../../lib/containers/filesystem/process-filesystem-view.js'
 import { VolumeDisk } from '../../../lib/containers/filesystem/volumes/persistent-volume-storage.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
+import { skipUnlessLinux, skipUnlessSymlinks } from '../../prerequisites.js'
 
 const nowMs = (): number => 1_700_000_000_123
 const viewIn = (tree: FileTree): FileView => rootViewOf(Mount.of({ tree, type: 'ext4', source: 'test' }))
@@ -219,7 +220,7 @@ const hasMounts = spawnSync('unshare', ['-Urm', 'mount', '-t', 'tmpfs', 'x', '/t
 
 t.test(
   'writes to a full disk fail, and succeed again after files are removed',
-  { skip: !hasMounts && 'needs user namespaces' },
+  { skip: skipUnlessLinux || (!hasMounts && 'needs user namespaces') },
   async t => {
     const folder = t.testdir()
     const ports = new URL('../../../lib/containers/filesystem/', import.meta.url)
@@ -239,7 +240,7 @@ t.test(
   }
 )
 
-t.test('no operation can reach a file outside the volume', async t => {
+t.test('no operation can reach a file outside the volume', { skip: skipUnlessSymlinks }, async t => {
   const top = t.testdir({ outside: { secret: 'not yours' } })
   const outside = path.join(top, 'outside')
   const before = fs.statSync(path.join(outside, 'secret'))

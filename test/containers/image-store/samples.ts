@@ -11,11 +11,12 @@ import { ImageStore, type ImageStoreOptions } from '../../../lib/containers/imag
 import { platformOf } from '../../../lib/containers/registry/index.js'
 import { digestOf } from '../../../lib/containers/registry/node/index.js'
 import { dialHost } from '../../../lib/io/network/index.js'
+import { skipUnlessLinux } from '../../prerequisites.js'
 
 /** A string such as `dir/`, `file`, `symlink -> target` or `link => target`, or an object with such a name and more attributes. */
 export type TarEntrySpec = string | { name: string; body?: string | Buffer; flag?: string; mode?: number; uid?: number }
 
-export const skip = process.platform !== 'linux' && 'ONLY ON LINUX'
+export const skip = skipUnlessLinux
 export const oci = 'application/vnd.oci.image'
 export const json = (value: unknown): Buffer => Buffer.from(JSON.stringify(value))
 

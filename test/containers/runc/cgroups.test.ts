@@ -12,8 +12,9 @@ import { NodeCgroups } from '../../../lib/containers/runc/cgroups/index.js'
 import { cgroupSettings } from '../../../lib/containers/runc/cgroups/limits.js'
 import { runInUserNamespace } from '../../../lib/io/namespace/node/index.js'
 import { containerSkipReason } from '../../e2e/containers/host-requirements.js'
+import { skipUnlessLinux } from '../../prerequisites.js'
 
-const skip = process.platform !== 'linux' && 'NO /proc HERE'
+const skip = skipUnlessLinux
 const unlimited = { cpuShares: 2, cpuPeriodMicros: 100_000 }
 const limited = { cpuShares: 1024, cpuPeriodMicros: 100_000, cpuQuotaMicros: 50_000, memoryLimitBytes: 4096 }
 

@@ -16,8 +16,9 @@ import { withMappedOwners } from '../../../lib/containers/runc/volumes/owner-id-
 import { prepareHostPath, readRegularFile, resolveSubPath } from '../../../lib/containers/runc/volumes/volume-paths.js'
 import { runInUserNamespace } from '../../../lib/io/namespace/node/index.js'
 import { containerSkipReason } from '../../e2e/containers/host-requirements.js'
+import { skipUnlessLinux } from '../../prerequisites.js'
 
-const skip = process.platform !== 'linux' && 'NO /proc/self/fd HERE'
+const skip = skipUnlessLinux
 const raceRounds = 300
 
 /** Creates a volume, and a folder next to it that represents the host's files. */

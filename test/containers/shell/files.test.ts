@@ -4,6 +4,7 @@ import { readdirSync, readFileSync, readlinkSync, symlinkSync, writeFileSync } f
 import { join } from 'node:path'
 import t from 'tap'
 import type { ExecResult } from '../../../lib/kubernetes/kubelet/index.js'
+import { skipUnlessSymlinks } from '../../prerequisites.js'
 import { ShellTest, testTimeoutMs } from './harness.js'
 
 const shell = await ShellTest.start()
@@ -205,7 +206,7 @@ t.test('a read-only root rejects writes but still allows a termination message',
   t.equal(decode((await shell.runToExit('true', inside)).exit?.lastWords), '', 'each run starts with an empty termination log')
 })
 
-t.test('a host-backed volume shares changes both ways, and its symlinks cannot escape', async t => {
+t.test('a host-backed volume shares changes both ways, and its symlinks cannot escape', { skip: skipUnlessSymlinks }, async t => {
   const top = t.testdir({ data: { old: 'from the host\n', sub: { deep: '1' } }, outside: { secret: 'not yours' } })
   const data = join(top, 'data')
   symlinkSync(data, join(top, 'target')) // A driver that cannot mount publishes its volume as a symlink.
@@ -241,7 +242,7 @@ t.test('a host-backed volume shares changes both ways, and its symlinks cannot e
   t.equal(readFileSync(join(data, 'old'), 'utf8'), 'changed', "removing the volume keeps the host's files")
 })
 
-t.test('block devices, character devices and FIFOs behave as special files', async t => {
+t.test('block devices, character devices and FIFOs behave as special files', { skip: skipUnlessSymlinks }, async t => {
   const disk = { name: 'disk', files: {}, devices: { device: 8192 }, lasts: true, ifAbsent: true }
   await shell.port.askOrThrow('volume', disk)
   const mounts = [{ path: '/dev/xvda', volume: 'disk', subPath: 'device' }]

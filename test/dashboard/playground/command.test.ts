@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { browserCommand } from '../../../bin/open-browser.js'
+import { skipUnlessSignals } from '../../prerequisites.js'
 import { exampleFile } from './load-example-and-find-failure.js'
 
 const command = fileURLToPath(new URL('../../../bundle/kabuki.js', import.meta.url))
@@ -46,7 +47,7 @@ t.test('the playground is served only to localhost, and exits cleanly on SIGINT'
   t.hasStrict(await request(page, undefined, 'POST'), { status: 405 })
   const ended = new Promise(resolve => child.once('exit', resolve))
   child.kill('SIGINT')
-  t.equal(await ended, 0)
+  t.equal(await ended, 0, 'it exits cleanly', { skip: skipUnlessSignals })
 })
 
 t.test('the --out flag overwrites an earlier export, but rejects a folder with other files', async t => {

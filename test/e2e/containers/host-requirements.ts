@@ -5,11 +5,13 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { ensureCacheFolder, unpackDebianPackage } from '../../../build/debian-packages.js'
+import { skipUnlessLinux } from '../../prerequisites.js'
 
 const debianPackages = { runc: 'runc', ip: 'iproute2', nft: 'nftables' }
 
 /** Returns the reason to skip a test if real containers cannot run on this host, or undefined if they can. */
 export function containerSkipReason(): string | undefined {
+  if (skipUnlessLinux) return skipUnlessLinux
   if (spawnSync('unshare', ['--user', '--map-root-user', '--mount', '--net', 'true']).status !== 0) return 'NO USER NAMESPACES HERE'
   for (const [tool, name] of Object.entries(debianPackages)) {
     if (spawnSync(tool, ['--help']).error === undefined) continue

@@ -1,4 +1,6 @@
 import { Resolver } from 'node:dns/promises'
+import { canBindLowPorts } from '../../host.js'
+import { skipUnlessLoopbackRange } from '../../prerequisites.js'
 import { until } from '../cli-cluster-harness.js'
 import type { WorkloadScenario } from './scenario.js'
 
@@ -58,10 +60,9 @@ export const clusterDns: WorkloadScenario = {
     )
 
     t.match(await cluster.kabukiOk('route', `web.${namespace}:80`), new RegExp(`^${namespace}/web: a random endpoint(.|\\n)*: by chance`))
-    const isRoot = process.getuid?.() === 0
-    if (process.platform !== 'linux') return
+    if (skipUnlessLoopbackRange) return t.pass('the host can use the cluster DNS', { skip: skipUnlessLoopbackRange })
     const resolver = new Resolver({ timeout: 2_000 })
-    resolver.setServers([`${server}:${isRoot ? 53 : 50_053}`])
+    resolver.setServers([`${server}:${canBindLowPorts ? 53 : 50_053}`])
     const { clusterIP } = (await cluster.get('service', 'web', '-n', namespace)).spec
     const found = await until('the host resolves the Service through the cluster DNS', () =>
       resolver.resolve4(`web.${namespace}.svc.cluster.local`)

@@ -4,6 +4,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'
+import { skipUnlessUnixSockets } from '../../prerequisites.js'
 import { until } from '../cli-cluster-harness.js'
 import { FakeCsiDriver } from './fake-csi-driver.js'
 import type { ScenarioContext, WorkloadScenario } from './scenario.js'
@@ -13,7 +14,8 @@ const node = 'worker-1'
 
 export const kubeletRoots = (dataDir: string): string => join(dataDir, 'kubelets')
 /** Returns the `kabuki up` flags that let a driver on the host find the kubelets' directories. */
-export const csiDriverArgs = (dataDir: string): readonly string[] => ['--kubelet-root-dir', kubeletRoots(dataDir)]
+export const csiDriverArgs = (dataDir: string): readonly string[] =>
+  skipUnlessUnixSockets ? [] : ['--kubelet-root-dir', kubeletRoots(dataDir)]
 
 const csiDriver = {
   apiVersion: 'storage.k8s.io/v1',
@@ -117,4 +119,9 @@ async function run(t: Test, { cluster, kubectl, apply, namespace }: ScenarioCont
   await kubectl('delete', 'pv', 'driven')
 }
 
-export const csiVolumes: WorkloadScenario = { name: 'csi-volumes', title: 'CSI volumes are attached, staged, published and released', run }
+export const csiVolumes: WorkloadScenario = {
+  name: 'csi-volumes',
+  title: 'CSI volumes are attached, staged, published and released',
+  skip: skipUnlessUnixSockets,
+  run
+}

@@ -6,6 +6,7 @@ import * as grpc from '@grpc/grpc-js'
 import type { Test } from 'tap'
 import { deviceCodec, deviceMethods, registerPath } from '../../../lib/kubernetes/kubelet/plugins/device-plugins/messages.js'
 import { podResourcesCodec, podResourcesMethods } from '../../../lib/kubernetes/kubelet/plugins/pod-resources-api.js'
+import { skipUnlessUnixSockets } from '../../prerequisites.js'
 import { until } from '../cli-cluster-harness.js'
 import { kubeletRoots } from './csi-volumes.js'
 import { GrpcPluginServer } from './grpc-plugin-server.js'
@@ -124,4 +125,9 @@ async function run(t: Test, { cluster, kubectl, apply }: ScenarioContext): Promi
   t.pass('the pods that hold devices can be deleted')
 }
 
-export const devicePlugin: WorkloadScenario = { name: 'device-plugin', title: 'pods receive the devices of a device plugin', run }
+export const devicePlugin: WorkloadScenario = {
+  name: 'device-plugin',
+  title: 'pods receive the devices of a device plugin',
+  skip: skipUnlessUnixSockets,
+  run
+}

@@ -3,6 +3,8 @@ import { readFileSync } from 'node:fs'
 import { request as plain } from 'node:http'
 import { request as secure } from 'node:https'
 import { join } from 'node:path'
+import { canBindLowPorts } from '../../host.js'
+import { skipUnlessLoopbackRange } from '../../prerequisites.js'
 import { until } from '../cli-cluster-harness.js'
 import type { WorkloadScenario } from './scenario.js'
 
@@ -41,8 +43,6 @@ const ingress = {
   }
 }
 
-const isRoot = process.getuid?.() === 0
-
 export const ingressAndLoadBalancers: WorkloadScenario = {
   name: 'ingress-and-load-balancers',
   title: 'Ingresses and load balancers route external requests to pods',
@@ -54,14 +54,13 @@ export const ingressAndLoadBalancers: WorkloadScenario = {
     })
     await kubectl('create', 'secret', 'tls', 'certificate', `--cert=${certificate}`, `--key=${key}`)
     await apply(...app('shop'), ...app('help'), ingress)
-    if (process.platform !== 'linux')
-      return t.pass('load balancer and Ingress addresses are reachable', { skip: 'this system has one loopback address' })
+    if (skipUnlessLoopbackRange) return t.pass('load balancer and Ingress addresses are reachable', { skip: skipUnlessLoopbackRange })
 
     const waitForAddress = async (resource: string) =>
       until(`${resource} has an address`, () => kubectl('get', resource, '-o', 'jsonpath={.status.loadBalancer.ingress[0].ip}'))
     const fetchText = (host: string, address: string, url = '/', isSecure = false): Promise<string> =>
       new Promise((resolve, reject) => {
-        const port = (isSecure ? 443 : 80) + (isRoot ? 0 : 50_000)
+        const port = (isSecure ? 443 : 80) + (canBindLowPorts ? 0 : 50_000)
         const options = {
           host: address,
           port,

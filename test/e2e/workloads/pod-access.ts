@@ -3,7 +3,7 @@
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { Exec, KubeConfig, type V1Status } from '@kubernetes/client-node'
 import type { Test } from 'tap'
@@ -26,9 +26,12 @@ function spawnKubectl(
 ): ChildProcess & { output: string } {
   const protocolEnv = { KUBECTL_REMOTE_COMMAND_WEBSOCKETS: String(websockets), KUBECTL_PORT_FORWARD_WEBSOCKETS: String(websockets) }
   const env = { ...process.env, ...kubectlEnv(cluster.dataDir), ...protocolEnv }
-  const child = Object.assign(spawn(kubectlPath(), [`--kubeconfig=${cluster.kubeconfig}`, '-n', namespace, ...args], { env }), {
-    output: ''
-  })
+  const child = Object.assign(
+    spawn(kubectlPath(), [`--kubeconfig=${cluster.kubeconfig}`, '-n', namespace, ...args], { env, cwd: cluster.dataDir }),
+    {
+      output: ''
+    }
+  )
   for (const stream of [child.stdout, child.stderr])
     stream?.on('data', (chunk: Buffer) => {
       child.output += chunk
@@ -59,8 +62,9 @@ async function testStreamingCommands(t: Test, context: ScenarioContext, websocke
   mkdirSync(uploadDir)
   const bytes = Buffer.from(Array.from({ length: 300_000 }, (_, i) => (i * i) >> 3))
   writeFileSync(join(uploadDir, 'file'), bytes)
-  await runKubectl(context, ['cp', uploadDir, `box:/tmp/${protocol}`], '', websockets)
-  await runKubectl(context, ['cp', `box:/tmp/${protocol}`, downloadDir], '', websockets)
+  // kubectl would take the drive of an absolute Windows path for a pod.
+  await runKubectl(context, ['cp', basename(uploadDir), `box:/tmp/${protocol}`], '', websockets)
+  await runKubectl(context, ['cp', `box:/tmp/${protocol}`, basename(downloadDir)], '', websockets)
   t.ok(readFileSync(join(downloadDir, 'file')).equals(bytes), `${protocol}: a file is unchanged after cp to the pod and back`)
   const forward = spawnKubectl(context, ['port-forward', 'pod/web', ':80', '-v=6'], websockets)
   const port = await until('port-forward is listening', async () => /127\.0\.0\.1:(\d+) ->/.exec(forward.output)?.[1])

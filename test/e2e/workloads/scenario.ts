@@ -16,5 +16,6 @@ export interface ScenarioContext {
 export interface WorkloadScenario {
   readonly name: string // The name of the scenario's file, which is also used as its namespace.
   readonly title: string // The test title, which states the expected behaviour.
+  readonly skip?: string | false
   readonly run: (t: Test, context: ScenarioContext) => Promise<void>
 }

@@ -1,7 +1,7 @@
 // Tests the HTTP port over real sockets: HTTP/1.1, HTTP/2, certificates, limits, fan-out and stalled readers.
 
 import { EventEmitter } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:http2'
 import { request as httpsRequest, type RequestOptions } from 'node:https'
 import { connect as connectTcp } from 'node:net'
@@ -18,6 +18,7 @@ import { IdleGc } from '../../../lib/io/http/node/idle-gc.js'
 import { BodyQueue } from '../../../lib/io/http/node/large-body-limiter.js'
 import { createHttpPort } from '../../../lib/io/http/node/port.js'
 import { type Actor, ask, type Context, type Flow, type Ref } from '../../../lib/runtime/actor/index.js'
+import { assertMode } from '../../host.js'
 import { TestHost } from '../../kubernetes/apiserver/fixture-actor-host.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'kabuki-http-'))
@@ -181,8 +182,8 @@ t.teardown(() => rmSync(directory, { recursive: true, force: true }))
 t.test('certificates are created once with private permissions, and renewed when they are about to expire or lack a name', async t => {
   const pki = join(directory, 'pki')
   const first = await ensurePki({ directory: pki, nowMs })
-  t.equal(statSync(pki).mode & 0o777, 0o700)
-  for (const file of ['ca.key', 'ca.crt', 'apiserver.key', 'admin.key']) t.equal(statSync(join(pki, file)).mode & 0o777, 0o600, file)
+  assertMode(t, pki, 0o700)
+  for (const file of ['ca.key', 'ca.crt', 'apiserver.key', 'admin.key']) assertMode(t, join(pki, file), 0o600, file)
   t.strictSame(await ensurePki({ directory: pki, nowMs }), first, 'existing certificates are reused')
   const wider = await ensurePki({ directory: pki, nowMs, hosts: ['10.96.0.1', 'api.example'] })
   t.equal(wider.caPem, first.caPem)
@@ -193,7 +194,7 @@ t.test('certificates are created once with private permissions, and renewed when
   t.not(nextYear.admin.certPem, first.admin.certPem)
   const file = join(directory, 'kubeconfig')
   writeKubeconfig(file, { cluster: 'kabuki', user: 'admin', server: 'https://127.0.0.1:1', caPem: first.caPem, client: first.admin })
-  t.equal(statSync(file).mode & 0o777, 0o600)
+  assertMode(t, file, 0o600)
   t.equal(JSON.parse(readFileSync(file, 'utf8'))['current-context'], 'admin@kabuki')
 })
 

@@ -12,6 +12,7 @@ import {
   type SocketsMetrics
 } from '../../../lib/io/sockets/index.js'
 import { loadSockets } from '../../../lib/io/sockets/node/port.js'
+import { canBindLowPorts } from '../../host.js'
 import { PortHarness } from '../port-harness.js'
 
 type Decide = (request: { transport: string; listener: SocketAddress; client: SocketAddress }) => {
@@ -66,7 +67,7 @@ const hasSingleLoopback = !(await new Promise(resolve => {
 }))
 /** A per-process address, so that concurrent tests do not compete for the same fixed port. */
 const ownAddress = hasSingleLoopback ? '127.0.0.1' : `127.77.${process.pid % 250}.${(process.pid >> 8) % 250}`
-const skipOneAddress = hasSingleLoopback && 'this system has only 127.0.0.1'
+const skipOneAddress = hasSingleLoopback && 'this host cannot use loopback addresses other than 127.0.0.1'
 
 t.test(
   "a connection is proxied to the owner's endpoint, preserving the client's address and half-close",
@@ -147,7 +148,7 @@ t.test('a slow reader slows the writer down', async t => {
 })
 
 t.test('a listener is remapped when its port is not available', async t => {
-  const root = process.getuid?.() === 0
+  const root = canBindLowPorts
   t.test('a port that another process holds is remapped, and clients in the cluster still reach it', async t => {
     const other = net.createServer()
     const taken = { address: '127.0.0.1', port: (await listening(other)).port }

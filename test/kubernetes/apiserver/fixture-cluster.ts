@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type ApiserverArgs, apiserver } from '../../../actors/apiserver.js'
-import { kubectlPath } from '../../../build/kubectl-helm-binaries.js'
+import { kubectlPath, missingClient } from '../../../build/kubectl-helm-binaries.js'
 import { writeKubeconfig } from '../../../lib/cluster/pki/kubeconfig.js'
 import { ensurePki, type Pki } from '../../../lib/cluster/pki/pki.js'
 import { createCryptoPort } from '../../../lib/io/crypto/node/port.js'
@@ -30,7 +30,7 @@ import { TestHost } from './fixture-actor-host.js'
 import { MemoryStore, memberActor } from './fixture-store.js'
 
 /** The reason to skip tests that need the real kubectl, or false if it is available. */
-export const noKubectl = process.platform !== 'linux' || process.arch !== 'x64' ? 'its executable is for Linux on x86-64' : false
+export const noKubectl = missingClient('kubectl')
 
 export interface TestResponse {
   readonly status: number

@@ -1,8 +1,9 @@
 // Tests that user-provided text cannot send control sequences to a terminal.
 
-import { readdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { toPrintable, toPrintableLine } from '../../../lib/runtime/std/index.js'
+import { listRecursively } from '../../host.js'
 
 t.test('control and bidirectional characters are escaped, and other text is unchanged', async t => {
   const cases = [
@@ -22,7 +23,7 @@ t.test('control and bidirectional characters are escaped, and other text is unch
 t.test('commands print through the output module, apart from the listed exceptions', async t => {
   // The exceptions write cursor movements, an archive, or a line for their parent process.
   const allowedWrite = /\\x1b|createEnvtestArchive\(/
-  const files = readdirSync('bin', { recursive: true, encoding: 'utf8' }).filter(file => file.endsWith('.ts'))
+  const files = listRecursively('bin').filter(file => file.endsWith('.ts'))
   const directWriters = files.filter(file =>
     readFileSync(`bin/${file}`, 'utf8')
       .replaceAll('write(\n', 'write(')

@@ -2,6 +2,7 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
+import { listRecursively } from '../../host.js'
 import type { LogLine } from '../actor/harness.js'
 
 export class LogReader {
@@ -16,7 +17,7 @@ export class LogReader {
 
   read(): readonly LogLine[] {
     if (!fs.existsSync(this.#directory)) return this.#lines
-    for (const name of fs.readdirSync(this.#directory, { recursive: true }) as string[]) if (name.endsWith('.log')) this.#readFile(name)
+    for (const name of listRecursively(this.#directory)) if (name.endsWith('.log')) this.#readFile(name)
     return this.#lines
   }
 

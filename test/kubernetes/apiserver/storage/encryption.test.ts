@@ -6,6 +6,7 @@ import { createLocalGrpcPort } from '../../../../lib/io/local-grpc/node/port.js'
 import type { ApiServer } from '../../../../lib/kubernetes/apiserver/index.js'
 import { type EncryptedResources, parseEncryptionConfig } from '../../../../lib/kubernetes/apiserver/index.js'
 import { providersFor } from '../../../../lib/kubernetes/apiserver/storage/encryption/configuration.js'
+import { skipUnlessUnixSockets } from '../../../prerequisites.js'
 import { TestCluster } from '../fixture-cluster.js'
 import { FakeKmsPlugin } from '../fixture-kms-plugin.js'
 
@@ -238,7 +239,7 @@ const upstreamKmsCiphertext =
   'ZfMd2m1kWzVydwTrwMVdJWtzHaNg4Gfry05Dv7TAYshUN57MnNvDFIuEZkB9YCEhdw8xIHa2V5LW9uZRogqyKQrToakjj0bO0c5rXCktfS9tM2wYrvcu8N' +
   'VHwBF6UiGgoQd2F5LmtleXMuZXhhbXBsZRIGdHVybmVkKAE='
 
-t.test('KMS v2 encryption tolerates a short plugin outage and follows key rotation', async t => {
+t.test('KMS v2 encryption tolerates a short plugin outage and follows key rotation', { skip: skipUnlessUnixSockets }, async t => {
   const plugin = new FakeKmsPlugin('key-one')
   await plugin.start()
   const provider = kms({ endpoint: `unix://${plugin.socket}`, timeout: '500ms' })
