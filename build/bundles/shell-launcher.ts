@@ -2,7 +2,7 @@
 //
 // Some Node options can only be set at startup (see `lib/runtime/threads/process-launch-tuning.ts`). So the file begins with a shell
 // script that starts Node on the same file, where the script is a comment. `node kabuki.js` also works, but without
-// those options.
+// those options. Windows cannot run the script, so package managers install `bin/launcher.ts` as the command.
 
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { launchText } from '../../lib/runtime/threads/index.js'
