@@ -3,6 +3,7 @@
 
 import { Cluster, ClusterStopped } from '../lib/cluster/index.js'
 import { connectToOuterProcess, isInnerProcess } from '../lib/cluster/namespaces/index.js'
+import { stopSignals } from '../lib/runtime/platform/index.js'
 import type { StartOptions, StartupReport } from '../lib/testing/index.js'
 import { readStartOptions } from './commands/up/start-cluster-options.js'
 import { describeError } from './output.js'
@@ -13,7 +14,7 @@ const stopping = new AbortController()
 const stop = (): void => stopping.abort()
 process.stdin.on('end', stop).on('error', stop).resume()
 process.stdout.on('error', stop)
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, stop)
+for (const signal of stopSignals) process.on(signal, stop)
 
 let cluster: Cluster | undefined
 try {

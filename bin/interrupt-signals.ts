@@ -2,14 +2,13 @@
 // temporary files are removed.
 
 import { constants } from 'node:os'
-
-const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+import { stopSignals } from '../lib/runtime/platform/index.js'
 
 export class Interruption {
   readonly #abortController = new AbortController()
 
   constructor() {
-    for (const name of signals) process.on(name, () => this.#handleSignal(128 + constants.signals[name]))
+    for (const name of stopSignals) process.on(name, () => this.#handleSignal(128 + constants.signals[name]))
   }
 
   get signal(): AbortSignal {

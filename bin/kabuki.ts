@@ -3,7 +3,6 @@
 
 import { readFileSync } from 'node:fs'
 import { Command, Option } from 'commander'
-import { rejectWindows } from '../lib/cluster/index.js'
 import {
   advanceMsMax,
   dataDirOption,
@@ -197,11 +196,6 @@ program
   .action(async (target, options) => (await import('./commands/route.js')).route(target, options))
 
 program.helpCommand('help [command]', 'show the help for a command')
-
-const commandsWithoutCluster = ['sim', 'check', 'playground', 'run']
-program.hook('preSubcommand', (_, command) => {
-  if (!commandsWithoutCluster.includes(command.name())) rejectWindows(process.platform)
-})
 
 addHelpHint(program)
 handleOutputErrors()

@@ -41,6 +41,7 @@ export const parts: readonly Part[] = [
   { name: 'clock', files: /^e2e\/clock/, concurrency: 1 },
   { name: 'actors', files: /^(user-actors\/|docs\/actors)/, concurrency: 1 },
   { name: 'package', files: /^(docs\/|e2e\/package)/, concurrency: 2 },
+  { name: 'windows', files: /^platforms\/windows/, concurrency: 2 },
   { name: 'macos', files: /^platforms\/macos/, concurrency: 2 },
   { name: 'systemd', files: /^platforms\/systemd/, concurrency: 1 },
   { name: 'other', files: /^/, concurrency: 3 }

@@ -1,6 +1,6 @@
 // `kabuki dashboard` prints the URL of a running cluster's dashboard, and opens it in a browser if possible.
 
-import { openBrowser } from '../open-browser.js'
+import { openBrowser } from '../../lib/runtime/platform/index.js'
 import { type CommandOptions, callCluster, printResult } from './control-client.js'
 
 const startTimeoutMs = 30_000

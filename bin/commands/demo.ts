@@ -1,10 +1,12 @@
 // `kabuki demo` starts a temporary cluster, deploys to it, breaks it step by step, and exits.
 
+import { text as readText } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster, handleControlRequest, versionInEnvironment } from '../../lib/cluster/index.js'
 import type { Fault } from '../../lib/faults/index.js'
 import { latestVersion } from '../../lib/kubernetes/feature-gates/index.js'
 import { Client, type KubernetesObject } from '../../lib/testing/index.js'
+import { httpGet } from '../http-get.js'
 import { Interruption } from '../interrupt-signals.js'
 import { withNpxPrefix, write } from '../output.js'
 
@@ -128,9 +130,9 @@ async function eventually(description: string, check: () => Promise<boolean>, ti
 async function fetchNginxPage(port: number): Promise<void> {
   const untilMs = performance.now() + 10_000
   for (;;) {
-    const response = await fetch(`http://127.0.0.1:${port}/`).catch(() => undefined)
-    if (response?.status === 200) {
-      const text = await response.text()
+    const response = await httpGet(`http://127.0.0.1:${port}/`).catch(() => undefined)
+    if (response?.statusCode === 200) {
+      const text = await readText(response)
       printLine(`  ${(/<h1>(.*?)<\/h1>/.exec(text)?.[1] ?? text.slice(0, 80)).trim()}`)
       return
     }
@@ -140,7 +142,7 @@ async function fetchNginxPage(port: number): Promise<void> {
 
 /** The requests run at the same time, so each has its own connection and endpoint. */
 async function countFailedRequests(port: number): Promise<number> {
-  const request = async (): Promise<string> => (await fetch(`http://127.0.0.1:${port}/`, { signal: AbortSignal.timeout(10_000) })).text()
+  const request = async (): Promise<string> => readText(await httpGet(`http://127.0.0.1:${port}/`, AbortSignal.timeout(10_000)))
   const results = await Promise.allSettled(Array.from({ length: requestCount }, request))
   return results.filter(({ status }) => status === 'rejected').length
 }

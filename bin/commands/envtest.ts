@@ -2,6 +2,7 @@
 
 import { writeFileSync } from 'node:fs'
 import { versionInEnvironment } from '../../lib/cluster/index.js'
+import { requireUnix } from '../../lib/runtime/platform/index.js'
 import { createEnvtestArchive, envtestFolder, envtestScripts } from '../../lib/testing/index.js'
 import { write } from '../output.js'
 
@@ -13,6 +14,7 @@ interface EnvtestOptions {
 }
 
 export function envtest({ tar, plain = false, clock = false, kubernetesVersion }: EnvtestOptions): void {
+  requireUnix('envtest')
   const programs = envtestScripts(plain, kubernetesVersion ?? versionInEnvironment(), clock)
   if (tar === undefined) write(`${envtestFolder(programs)}\n`)
   else if (tar === '-') process.stdout.write(createEnvtestArchive(programs))

@@ -3,10 +3,12 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { Readable } from 'node:stream'
+import { text as readText } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
+import { replaceFile } from '../../lib/runtime/platform/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
+import { httpGet } from '../http-get.js'
 import { Interruption } from '../interrupt-signals.js'
 import { type CommandOptions, printResult } from './control-client.js'
 import { requestDashboardUrls } from './dashboard.js'
@@ -30,15 +32,15 @@ export async function downloadTrace(
   forMs: number,
   signal?: AbortSignal
 ): Promise<Record<string, number>> {
-  const response = await fetch(new URL(`trace?for=${forMs}`, dashboardUrl), { signal: signal ?? null })
-  if (!response.ok || response.body === null) throw new Error((await response.text()).trim() || `HTTP status ${response.status}`)
+  const response = await httpGet(new URL(`trace?for=${forMs}`, dashboardUrl), signal)
+  if (response.statusCode !== 200) throw new Error((await readText(response)).trim() || `HTTP status ${response.statusCode}`)
   const temporary = `${file}.part`
   const counts: Record<string, number> = {}
   const reader = new TraceReader()
   const count = (records: ReturnType<TraceReader['parseChunk']>): void => {
     for (const { what } of records) counts[what] = (counts[what] ?? 0) + 1
   }
-  const text = Readable.fromWeb(response.body as Parameters<typeof Readable.fromWeb>[0]).setEncoding('utf8')
+  const text = response.setEncoding('utf8')
   const read = async function* (chunks: AsyncIterable<string>): AsyncGenerator<string> {
     for await (const chunk of chunks) {
       count(reader.parseChunk(chunk))
@@ -53,6 +55,6 @@ export async function downloadTrace(
     fs.rmSync(temporary, { force: true })
     throw error
   }
-  fs.renameSync(temporary, file)
+  replaceFile(temporary, file)
   return counts
 }

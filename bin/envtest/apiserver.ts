@@ -56,7 +56,7 @@ async function resolveStore(flags: ParsedFlags): Promise<Pick<ClusterOptions, 'd
   const [first] = servers
   if (first === undefined) throw new Error('--etcd-servers is required')
   const standIn = await new Promise<{ dataDir: string; skipsSyncs: boolean } | undefined>((resolve, reject) => {
-    const request = get(`${first}${dataDirPath}`, { timeout: etcdTimeoutMs }, response => {
+    const request = get(`${first}${dataDirPath}`, { timeout: etcdTimeoutMs, agent: false }, response => {
       let text = ''
       response.setEncoding('utf8').on('data', chunk => (text += chunk))
       response.on('end', () => resolve(response.statusCode === 200 ? JSON.parse(text) : undefined))

@@ -4,7 +4,7 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { needsSync } from '../runtime/platform/index.js'
+import { needsSync, replaceFile } from '../runtime/platform/index.js'
 import type { AddedController } from '../topology/index.js'
 
 const folderIn = (dataDir: string): string => path.join(dataDir, 'controllers')
@@ -30,7 +30,7 @@ function readController(dataDir: string, name: string): AddedController {
 export function writeAddedController(dataDir: string, { name, watched }: Omit<AddedController, 'url'>, module: string): void {
   const write = (file: string, text: string): void => {
     fs.writeFileSync(`${file}.tmp`, text, { mode: 0o600, flush: needsSync(file) })
-    fs.renameSync(`${file}.tmp`, file)
+    replaceFile(`${file}.tmp`, file)
   }
   fs.mkdirSync(folderIn(dataDir), { recursive: true, mode: 0o700 })
   write(fileOf(dataDir, name, 'mjs'), module)

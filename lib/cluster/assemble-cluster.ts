@@ -5,6 +5,7 @@ import { totalmem } from 'node:os'
 import { controlSocketPath } from '../io/control/node/index.js'
 import { allowHostPorts } from '../io/network/index.js'
 import { defaultVersion, resolveGates } from '../kubernetes/feature-gates/index.js'
+import { requireUnix } from '../runtime/platform/index.js'
 import {
   buildTopology,
   type ClusterConfig,
@@ -70,6 +71,7 @@ export function resolveClusterConfig(options: ClusterOptions): ClusterConfig {
     )
   const { errors, ignored } = resolveGates(config)
   for (const reason of [...errors, ...ignored]) throw new Error(reason)
+  if (config.kubeletRoot !== undefined) requireUnix('--kubelet-root-dir')
   checkMounts(config, options.dataDir)
   checkAllowedPorts(config)
   checkVersionedSettings(config, options.credentials?.clientCaPem)

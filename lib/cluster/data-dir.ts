@@ -16,7 +16,7 @@ import {
   serveControlInDataDir
 } from '../io/control/node/index.js'
 import { hasOwnNetwork } from '../io/network/index.js'
-import { needsSync } from '../runtime/platform/index.js'
+import { hasFileModes, needsAccessList, needsSync, replaceFile, restrictToOwner } from '../runtime/platform/index.js'
 import { removeScratch, unlockDirectories } from '../runtime/threads/index.js'
 import type { NodeChanges } from '../topology/index.js'
 import { kabukiCommand } from './format-shell-command.js'
@@ -53,6 +53,8 @@ export interface ClusterFacts {
 }
 
 const metadataFile = 'cluster.json'
+/** What a start creates before the metadata file. */
+const earlyEntry = /^(logs|pki|disks|kubeconfig|control\.sock|addresses\.json|\.probe-\d+|.+\.(conf|tmp))$/
 const writableByAll = 0o002
 const sticky = 0o1000
 const probeTimeoutMs = 2_000
@@ -85,6 +87,7 @@ export const claimDataDir = (dataDir: string): Promise<void> => withDirectory(da
 
 async function withDirectory<V>(dataDir: string, action: () => Promise<V>): Promise<V> {
   const identity = prepareDirectory(dataDir)
+  restrictAccessList(dataDir)
   return withProcessLock(identity, async () => {
     await checkNotRunning(dataDir)
     checkFreeSpace(dataDir)
@@ -122,6 +125,24 @@ function restrictPermissions(dataDir: string): void {
   if ((mode & writableByAll) === 0 || (mode & sticky) !== 0 || uid !== process.getuid?.()) return
   const names = fs.readdirSync(dataDir)
   if (names.length === 0 || names.includes(metadataFile)) fs.chmodSync(dataDir, 0o700)
+}
+
+/** On a Windows drive, files inherit the permissions of their directory, so the whole directory must be private. */
+function restrictAccessList(dataDir: string): void {
+  if (!needsAccessList(dataDir)) return
+  const names = fs.readdirSync(dataDir)
+  const isOwn = names.includes(metadataFile) || names.every(name => earlyEntry.test(name))
+  const reason = isOwn ? restrictToOwner(dataDir) : 'it has unrelated files, whose permissions must stay'
+  if (reason !== undefined)
+    throw new Error(
+      `other users could read the cluster's keys in ${dataDir} (${reason}): choose another with --data-dir, or use --ephemeral`
+    )
+}
+
+/** Returns a warning if the drive has ignored the mode of a private file, as FAT and some shared folders do. */
+export function ignoredModeWarning(file: string): string | undefined {
+  if (!hasFileModes || ((fs.statSync(file, { throwIfNoEntry: false })?.mode ?? 0) & 0o4) === 0 || needsAccessList(file)) return undefined
+  return `other users can read the cluster's keys, because the drive of ${path.dirname(file)} ignores permissions: choose another with --data-dir`
 }
 
 /** Fails early on a full disk. Otherwise the store members would restart endlessly without the user seeing an error. */
@@ -172,7 +193,7 @@ export function readFacts(dataDir: string): ClusterFacts | undefined {
 export function writeFacts(dataDir: string, metadata: ClusterFacts): void {
   const file = path.join(dataDir, metadataFile)
   fs.writeFileSync(`${file}.tmp`, `${JSON.stringify(metadata)}\n`, { mode: 0o600, flush: needsSync(file) })
-  fs.renameSync(`${file}.tmp`, file)
+  replaceFile(`${file}.tmp`, file)
 }
 
 /**

@@ -1,9 +1,11 @@
 // Formats commands that users paste into a shell.
 
+import { quoteForShell } from '../runtime/platform/index.js'
+
 export const dataDirDefault = './.kabuki'
 
-/** Quotes text, if needed, so that a POSIX shell reads it as a single argument. */
-export const quoteShellArg = (text: string): string => (/^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`)
+/** Quotes text, if needed, so that the user's shell reads it as a single argument. */
+export const quoteShellArg = (text: string): string => quoteForShell(text)
 
 /** Turns `status` into `kabuki status --data-dir '/my data'`. The option is omitted for the default directory. */
 export const kabukiCommand = (command: string, dataDir: string): string =>

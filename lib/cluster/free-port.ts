@@ -8,11 +8,11 @@ import { type Listen, listenExclusively, type Release } from './socket-lock.js'
 
 export type { ClaimedPort }
 
-const triesMax = 100
+const triesMax = 2_000 // Windows reserves many adjacent ranges of 100 ports for Hyper-V.
 // This address is above the ranges that clusters claim (see `loopback-ranges.ts`).
 const claimAddress = '127.251.255.254'
 
-/** Returns the first free port, starting at `first`. Throws if the next hundred ports are all taken. */
+/** Returns the first free port, starting at `first`. Throws if it finds none. */
 export async function freePort(address: string, first: number): Promise<number> {
   for (let port = first; port < Math.min(first + triesMax, 65_536); port++) if (await canListen(address, port)) return port
   throw noFreePortError(address, first)
@@ -36,7 +36,8 @@ export async function claimPort(port: number, listen: Listen = listenExclusively
       throw error
     })
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EACCES') return undefined
+    // Windows also denies access to the ports that it has reserved.
+    if ((error as NodeJS.ErrnoException).code !== 'EACCES' || port >= 1024) return undefined
     throw new Error(`port ${port} needs root: choose 1024 or higher`)
   }
   if (await canListen('127.0.0.1', port)) return release

@@ -11,6 +11,7 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { octetFirst, octetLast } from '../io/network/index.js'
 import { nodeAddressIn } from '../kubernetes/network/index.js'
+import { replaceFile } from '../runtime/platform/index.js'
 import { type Listen, listenExclusively } from './socket-lock.js'
 
 export interface ClaimedAddresses {
@@ -92,7 +93,7 @@ function readClaim(file: string): Octets | undefined {
 function writeClaim(file: string, octets: Octets): void {
   fs.mkdirSync(path.dirname(file), { recursive: true })
   fs.writeFileSync(`${file}.new`, `${JSON.stringify(octets)}\n`)
-  fs.renameSync(`${file}.new`, file)
+  replaceFile(`${file}.new`, file)
 }
 
 async function hasFullLoopbackRange(tryListen: Listen): Promise<boolean> {

@@ -3,12 +3,11 @@
 // this process is killed.
 
 import * as fs from 'node:fs'
-import * as os from 'node:os'
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type ControlRequest, controlSocketPath, isControlFolder } from '../io/control/node/index.js'
 import { hasOwnNetwork } from '../io/network/index.js'
-import { skipSyncsIn } from '../runtime/platform/index.js'
+import { makePrivateTempFolder, skipSyncsIn } from '../runtime/platform/index.js'
 import { janitorUrl } from './bundle-urls.js'
 import { holdDataDir, removeTree } from './data-dir.js'
 import { claimFreePort, claimPort } from './free-port.js'
@@ -116,7 +115,7 @@ function removeTemporaryDirectories(): void {
 
 /** Removed when the process exits, except for the entry named `preservedEntry`. */
 class TemporaryDirectory {
-  readonly path = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-'))
+  readonly path = makePrivateTempFolder('kabuki-')
   preservedEntry: string | undefined
 
   constructor() {

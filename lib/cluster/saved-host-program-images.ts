@@ -3,7 +3,7 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import type { ProgramImage } from '../containers/host-program/index.js'
-import { needsSync } from '../runtime/platform/index.js'
+import { needsSync, replaceFile } from '../runtime/platform/index.js'
 import type { ClusterConfig } from '../topology/index.js'
 
 /** The added programs, keyed by full image name. */
@@ -27,7 +27,7 @@ export function readAddedImages(dataDir: string): AddedImages {
 export function writeAddedImages(dataDir: string, images: AddedImages): void {
   const file = fileIn(dataDir)
   fs.writeFileSync(`${file}.tmp`, `${JSON.stringify(images, null, 2)}\n`, { mode: 0o600, flush: needsSync(file) })
-  fs.renameSync(`${file}.tmp`, file)
+  replaceFile(`${file}.tmp`, file)
 }
 
 /** An added image takes precedence over an image of the same name in the cluster's startup options. */

@@ -36,7 +36,7 @@ const portFirst = 1024
  */
 export async function withProcessLock<V>(name: string, work: () => Promise<V>): Promise<V> {
   const digest = createHash('sha256').update(name).digest()
-  const port = portFirst + (digest.readUInt16BE(0) % (65_536 - portFirst))
+  let port = portFirst + (digest.readUInt16BE(0) % (65_536 - portFirst))
   let address = `127.252.${digest[2]}.${(digest[3] as number) % 255}`
   let release: Release | undefined
   for (const untilMs = performance.now() + lockTimeoutMs; release === undefined && performance.now() < untilMs; ) {
@@ -45,6 +45,8 @@ export async function withProcessLock<V>(name: string, work: () => Promise<V>): 
     } catch (error) {
       // macOS has only 127.0.0.1.
       if ((error as NodeJS.ErrnoException).code === 'EADDRNOTAVAIL') address = '127.0.0.1'
+      // Windows reserves ranges of ports, for example for Hyper-V.
+      else if ((error as NodeJS.ErrnoException).code === 'EACCES') port = portFirst + ((port + 1) % (65_536 - portFirst))
       else await sleep(retryMs)
     }
   }

@@ -15,11 +15,12 @@ import type {
   SettleReply,
   StoreChangesReply
 } from '../cluster/index.js'
-import { advanceClockInSteps, clusterProcessUrl, outerProcessUrl, rejectWindows } from '../cluster/index.js'
+import { advanceClockInSteps, clusterProcessUrl, outerProcessUrl } from '../cluster/index.js'
 import type { Fault } from '../faults/index.js'
 import { callControl, controlSocketPath } from '../io/control/node/index.js'
 import type { HistoryEntry } from '../kubernetes/apiserver/index.js'
 import type { ExecAnswer } from '../kubernetes/exec/index.js'
+import { survivesParent } from '../runtime/platform/index.js'
 import { launchEnv, launchOptions } from '../runtime/threads/index.js'
 import type { ClusterConfig } from '../topology/index.js'
 import { applyPrerequisite } from './apply-object-others-depend-on.js'
@@ -228,13 +229,13 @@ const advanceTimeoutMs = 540_000
 
 /** Starts a cluster. Resolves when the API is serving and every node is Ready. If that fails, it cleans up and rejects. */
 export async function startCluster({ crds = [], ...options }: StartOptions = {}): Promise<RunningCluster> {
-  rejectWindows(process.platform)
   const definitions = readManifestFiles('crds', crds) // Report bad files before a cluster starts.
   // Keep the test runner's loaders and coverage out of the cluster's process.
   const { NODE_OPTIONS: _, NODE_V8_COVERAGE: __, ...env } = process.env
   const optionsJson = JSON.stringify({ historyMs: historyDefaultMs, ...options })
   const files = [...(usesRunc(options) ? [outerProcessUrl] : []), clusterProcessUrl].map(url => fileURLToPath(url))
   const child = spawn(process.execPath, [...launchOptions(), ...files, optionsJson], {
+    ...survivesParent,
     stdio: 'pipe',
     env: launchEnv(env)
   })

@@ -9,14 +9,13 @@ t.test('one error lists all missing programs and their packages', async t => {
     (...tools: string[]) =>
     (tool: string) =>
       !tools.includes(tool)
-  t.equal(missingToolsText('linux', lacking()), undefined)
+  t.equal(missingToolsText(lacking()), undefined)
   t.equal(
-    missingToolsText('linux', lacking('runc', 'nft', 'unshare', 'flock')),
+    missingToolsText(lacking('runc', 'nft', 'unshare', 'flock')),
     '--runtime runc needs runc, nft, unshare, flock, which this system lacks: run `sudo apt-get install runc nftables util-linux`'
   )
-  t.match(missingToolsText('linux', lacking('ip', 'apt-get')), /`sudo dnf install iproute`$/)
-  t.match(missingToolsText('linux', lacking('ip', 'apt-get', 'dnf', 'zypper', 'pacman', 'apk')), /: install iproute2$/)
-  t.match(missingToolsText('darwin', lacking()), /needs Linux.*kabuki image add/)
+  t.match(missingToolsText(lacking('ip', 'apt-get')), /`sudo dnf install iproute`$/)
+  t.match(missingToolsText(lacking('ip', 'apt-get', 'dnf', 'zypper', 'pacman', 'apk')), /: install iproute2$/)
 })
 
 t.test('the error for unavailable user namespaces names the setting to change', async t => {

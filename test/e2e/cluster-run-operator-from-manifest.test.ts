@@ -160,7 +160,7 @@ t.test('cluster.run and kubeconfigFor reject invalid arguments', async t => {
     ['./manager --flag', {}, /an array of strings/],
     [['./none'], {}, /program .\/none not found in .*: build it first/],
     [['sh -c true'], {}, /each argument as a separate string/],
-    [[manifests.crds], {}, /make it executable/],
+    [[manifests.crds], {}, /put its interpreter before it/],
     [['node'], { roles: 'a' }, /no option roles/],
     [['node'], { isolate: 'true' }, /isolate must be a boolean/],
     [['node'], { env: ['A=b'] }, /env must be an object/],

@@ -312,6 +312,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/chaos/runner': {
     imports: [
       ...base,
+      'lib/io/process/node',
       ...api,
       ...of('kubernetes', 'health client'),
       'lib/faults',

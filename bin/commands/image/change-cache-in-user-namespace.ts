@@ -6,6 +6,7 @@ import * as fs from 'node:fs'
 import { addAbortSignal } from 'node:stream'
 import { ImageStore } from '../../../lib/containers/image-store/node/index.js'
 import { unshare } from '../../../lib/io/namespace/node/index.js'
+import { hasLinuxKernel, needsLinuxMessage } from '../../../lib/runtime/platform/index.js'
 import { Interruption } from '../../interrupt-signals.js'
 import { describeError } from '../../output.js'
 import { Progress } from '../../progress.js'
@@ -19,7 +20,7 @@ export const formatSize = (bytes: number): string =>
   bytes < 1e6 ? `${Math.ceil(bytes / 1e3)} kB` : bytes < 1e9 ? `${(bytes / 1e6).toFixed(1)} MB` : `${(bytes / 1e9).toFixed(2)} GB`
 
 export async function runInUserNamespace<Result>(change: CacheChange, input?: number): Promise<Result> {
-  if (process.platform !== 'linux') throw new Error('the image cache is for --runtime runc, which needs Linux')
+  if (!hasLinuxKernel) throw new Error(needsLinuxMessage('the image cache is for --runtime runc, which'))
   const command = [process.execPath, process.argv[1] ?? '', 'image', 'in-namespace', JSON.stringify(change)]
   const { child } = await unshare(command, { stdio: [input ?? 'ignore', 'pipe', 'inherit'] })
   new Interruption().signal.addEventListener('abort', () => child.kill())

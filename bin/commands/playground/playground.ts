@@ -3,8 +3,8 @@
 import * as path from 'node:path'
 import { freePort } from '../../../lib/cluster/index.js'
 import { readLink } from '../../../lib/dashboard/playground/index.js'
+import { openBrowser } from '../../../lib/runtime/platform/index.js'
 import { Interruption } from '../../interrupt-signals.js'
-import { openBrowser } from '../../open-browser.js'
 import { write } from '../../output.js'
 import { playgroundSite, serveSite, traceName, writeSite } from './static-site.js'
 

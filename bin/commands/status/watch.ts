@@ -6,6 +6,7 @@ import { ObjectReader } from '../../../lib/chaos/runner/index.js'
 import { clusterStoppingMessage } from '../../../lib/cluster/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../../lib/io/control/node/index.js'
 import type { ClusterStatus, ClusterStatusReport } from '../../../lib/kubernetes/health/index.js'
+import { stopSignals } from '../../../lib/runtime/platform/index.js'
 import { toPrintable, truncateToWidth } from '../../../lib/runtime/std/index.js'
 import { changesBetween } from '../../format/status-changes.js'
 import { renderOverview } from '../../format/status-overview.js'
@@ -98,7 +99,7 @@ function screenPrinter({ dataDir }: CommandOptions): StatusPrinter {
   const recentChanges: string[] = []
   const leaveAlternateScreen = (): void => void process.stdout.write('\x1b[?25h\x1b[?1049l')
   process.stdout.write('\x1b[?1049h\x1b[?25l')
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
+  for (const signal of stopSignals)
     process.once(signal, () => {
       leaveAlternateScreen()
       process.exit(0)

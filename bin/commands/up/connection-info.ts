@@ -3,6 +3,7 @@
 import * as path from 'node:path'
 import { kabukiCommand, quoteShellArg } from '../../../lib/cluster/index.js'
 import { latestVersion } from '../../../lib/kubernetes/feature-gates/index.js'
+import { commandWithVariable, setVariableCommand } from '../../../lib/runtime/platform/index.js'
 import { controlMachineName } from '../../../lib/topology/index.js'
 
 export interface ConnectionInfo {
@@ -50,7 +51,8 @@ function etcdLines(etcd: EtcdAccess | undefined): string[] {
   const files = cacert === '' ? '' : ` --cacert ${quoteShellArg(cacert)} --cert ${quoteShellArg(cert)} --key ${quoteShellArg(key)}`
   // We strip `http://` because etcdctl 3.4 sends the endpoint of some commands verbatim as the HTTP/2 `:authority`,
   // where a URL is invalid. For an `https:` endpoint it sends only the host.
-  return [`  etcd        ETCDCTL_API=3 etcdctl --endpoints ${endpoints.replaceAll('http://', '')}${files}`]
+  const command = `etcdctl --endpoints ${quoteShellArg(endpoints.replaceAll('http://', ''))}${files}`
+  return [`  etcd        ${commandWithVariable('ETCDCTL_API', '3', command)}`]
 }
 
 export function formatConnectionInfo(
@@ -73,7 +75,7 @@ export function formatConnectionInfo(
     `  kubeconfig  ${kubeconfig}`,
     `  logs        ${logs}`,
     'try these in another terminal:',
-    `  export KUBECONFIG=${quoteShellArg(kubeconfig)}`,
+    `  ${setVariableCommand('KUBECONFIG', kubeconfig)}`,
     '  kubectl get nodes',
     ...['status', `chaos kill ${exampleTarget}`, 'down'].map(command => `  ${kabukiCommand(command, effectiveDataDir)}`)
   ].join('\n')

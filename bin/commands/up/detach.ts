@@ -6,6 +6,7 @@ import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ClusterStopped, claimDataDir } from '../../../lib/cluster/index.js'
 import { callControl, controlSocketPath } from '../../../lib/io/control/node/index.js'
+import { hasSignals } from '../../../lib/runtime/platform/index.js'
 import { launchEnv, launchOptions } from '../../../lib/runtime/threads/index.js'
 import { Interruption } from '../../interrupt-signals.js'
 import { writeError } from '../../output.js'
@@ -29,6 +30,7 @@ interface ReadyResponse {
  * and logs why.
  */
 const requestTimeoutMs = 60_000
+const stopTimeoutMs = 5_000
 const pollIntervalMs = 10
 
 export async function detach(options: UpOptions): Promise<void> {
@@ -43,6 +45,7 @@ export async function detach(options: UpOptions): Promise<void> {
   const args = process.argv.slice(2).map(arg => (arg === '--detach' ? '--no-story' : arg))
   const child = spawn(process.execPath, [...launchOptions(), process.argv[1] as string, ...args], {
     detached: true,
+    windowsHide: true,
     stdio: ['ignore', output, output],
     env: launchEnv(process.env)
   })
@@ -51,7 +54,7 @@ export async function detach(options: UpOptions): Promise<void> {
   const ready = await Promise.race([waitUntilReady(child, dataDir), ended, stopped])
   for (const line of readLogLines(log, logOffset)) if (line.trim().startsWith('upgrading ')) writeError(`${line.trim()}\n`)
   if (ready === undefined) {
-    child.kill()
+    if (hasSignals || !(await requestStop(child, dataDir))) child.kill()
     await ended
     throw signal.aborted ? new ClusterStopped() : new Error(readFailureReason(log, logOffset, child))
   }
@@ -87,6 +90,15 @@ async function waitUntilReady({ pid }: ChildProcess, dataDir: string): Promise<R
     if (ready !== undefined && ready.pid === pid) return ready
     await sleep(pollIntervalMs)
   }
+}
+
+/** Stops the child cleanly where there is no SIGTERM. Resolves to false if it does not serve the control socket. */
+async function requestStop({ pid }: ChildProcess, dataDir: string): Promise<boolean> {
+  const call = async (method: string): Promise<boolean> => {
+    const reply = await callControl(controlSocketPath(dataDir), { method, params: {} }, stopTimeoutMs).catch(() => ({}))
+    return (reply as { readonly pid?: number }).pid === pid
+  }
+  return (await call('ping')) && call('down')
 }
 
 const readLogLines = (log: string, logOffset: number): string[] => fs.readFileSync(log).subarray(logOffset).toString().trimEnd().split('\n')

@@ -1,12 +1,12 @@
 // `kabuki up` starts a cluster, prints how to reach it, and runs until Ctrl-C or `kabuki down`.
 
 import * as path from 'node:path'
-import { Cluster } from '../../../lib/cluster/index.js'
+import { Cluster, ignoredModeWarning } from '../../../lib/cluster/index.js'
 import { clusterPid, connectToOuterProcess, isInnerProcess, notifyReady } from '../../../lib/cluster/namespaces/index.js'
 import { wrapText } from '../../../lib/runtime/std/index.js'
 import { Interruption } from '../../interrupt-signals.js'
 import { printVersionHints } from '../../kubernetes-version-hints.js'
-import { printError, write, writeError } from '../../output.js'
+import { printError, wrapOnTerminal, write, writeError } from '../../output.js'
 import { runUserProgramOrReport } from '../../run-with-kubeconfig.js'
 import { printResult } from '../control-client.js'
 import { type ConnectionInfo, etcdAccessOf, formatConnectionInfo } from './connection-info.js'
@@ -23,6 +23,8 @@ export async function up(options: UpOptions, program: readonly string[] = []): P
   const progress = (step: string): void => void (quiet || write(`  ${step}\n`))
   const { signal } = new Interruption()
   const cluster = await Cluster.start({ ...(await clusterOptionsOf(options)), onProgress: progress, signal })
+  const warning = ignoredModeWarning(cluster.kubeconfig)
+  if (warning !== undefined) writeError(`${wrapOnTerminal(`warning: ${warning}`, process.stderr)}\n`)
   printVersionHints(cluster, text => writeError(`${wrapText(text, 80)}\n`))
   await cluster.ready(progress).catch(async error => {
     await cluster.stop()

@@ -1,11 +1,12 @@
 // Runs an experiment against a cluster that runs in worker threads. The host uses HTTPS for the API, and the control
 // socket for everything else.
 
-import { spawn } from 'node:child_process'
 import { constants } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { ProcessGroup } from '../../io/process/node/index.js'
 import { failed, ok } from '../../kubernetes/client/index.js'
 import type { ClusterStatus } from '../../kubernetes/health/index.js'
+import { createProcessGuard, shellCommandLine } from '../../runtime/platform/index.js'
 import {
   type Experiment,
   type ExperimentCheck,
@@ -89,26 +90,17 @@ function toPendingResult<V>(promise: Promise<V>): PendingResult<V> {
  */
 function startCommand(command: string, cwd: string, kubeconfig: string): RunningCommand {
   const env = { ...process.env, KUBECONFIG: kubeconfig }
-  const child = spawn('/bin/sh', ['-c', command], { cwd, env, stdio: ['ignore', 'pipe', 'pipe'], detached: true })
+  const guard = createProcessGuard()
   let output = ''
-  for (const stream of [child.stdout, child.stderr])
-    stream.setEncoding('utf8').on('data', text => {
-      output = (output + text).slice(-outputLengthMax)
-    })
-  let processGroupId = child.pid
-  const stop = (): void => {
-    process.off('exit', stop)
-    try {
-      if (processGroupId !== undefined) process.kill(-processGroupId, 'SIGKILL')
-    } catch {
-      // All processes in the group have already exited.
-    }
-    processGroupId = undefined
+  const run = async (): Promise<number> => {
+    const group = await ProcessGroup.start(shellCommandLine(command), { cwd, env, guard, isAwaited: true })
+    for (const stream of Object.values(group.output))
+      stream.setEncoding('utf8').on('data', text => {
+        output = (output + text).slice(-outputLengthMax)
+      })
+    const { code, signal } = await group.ended
+    return code ?? 128 + constants.signals[signal as NodeJS.Signals]
   }
-  process.on('exit', stop)
-  const exitCode = new Promise<number>((resolve, reject) => {
-    child.on('error', reject).on('exit', stop)
-    child.on('close', (code, signal) => resolve(code ?? 128 + constants.signals[signal ?? 'SIGKILL']))
-  })
-  return { exitCode: toPendingResult(exitCode), output: () => output, stop }
+  const stop = (): void => void guard.close()
+  return { exitCode: toPendingResult(run().finally(stop)), output: () => output, stop }
 }

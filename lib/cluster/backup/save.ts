@@ -6,6 +6,7 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { callControl, controlSocketPath, NotRunning } from '../../io/control/node/index.js'
 import { nonEmptyJournalMark } from '../../runtime/actor/index.js'
+import { replaceFile, restrictToOwner } from '../../runtime/platform/index.js'
 import { markFileOf, readMark } from '../../runtime/threads/index.js'
 import {
   createRestoredMember,
@@ -41,6 +42,7 @@ const progressEveryBytes = 16 << 20
 export async function saveBackup(file: string, options: SaveOptions) {
   const temporary = `${file}.part`
   const descriptor = fs.openSync(temporary, 'w', 0o600)
+  restrictToOwner(temporary) // As with the mode, a drive without permissions is the user's choice.
   let state: SavedSnapshot
   try {
     state = (await isRunning(options.dataDir)) ? { content: await saveRunning(descriptor, options) } : saveStopped(descriptor, options)
@@ -51,7 +53,7 @@ export async function saveBackup(file: string, options: SaveOptions) {
   } finally {
     fs.closeSync(descriptor)
   }
-  fs.renameSync(temporary, file)
+  replaceFile(temporary, file)
   return { file: path.resolve(file), bytes: fs.statSync(file).size, ...summarizeSnapshot(state.content), loss: state.loss }
 }
 

@@ -3,10 +3,10 @@
 // The clock moves only while the cluster and all of these programs are idle, with nothing in flight between them. So no request times out
 // because of a step, and a leader renews its Lease after each step before anyone can find it expired.
 
-import { once } from 'node:events'
-import { createServer, type Server, type Socket } from 'node:net'
+import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RecordedRequest } from '../../kubernetes/apiserver/index.js'
+import { type CloseLocalSocket, fitsSocketPath, hasUnixSockets, listenOnLocalSocket } from '../../runtime/platform/index.js'
 import { confirmActivity, flushSocketReads } from '../../runtime/threads/index.js'
 import type { ClusterActors } from '../read-only-cluster-views.js'
 import { chooseStepMs } from './clock-step-size.js'
@@ -50,11 +50,10 @@ const pollMsMax = 50
 /** A sleep is skipped in steps of at most a hundredth of its length, or one second if that is longer. */
 const stepsPerSleep = 100
 const sleepStepMsMin = 1_000
-const socketPathMax = 100 // Node truncates a longer path without an error.
 
 export class ClockFollowers {
   readonly #cluster: FollowedCluster
-  readonly #programs = new Map<string, { readonly program: FollowingProgram; readonly server: Server }>()
+  readonly #programs = new Map<string, { readonly program: FollowingProgram; readonly close: CloseLocalSocket }>()
   readonly #followers = new Set<ClockFollower>()
   #queueTail: Promise<unknown> = Promise.resolve()
   #requests = 0
@@ -77,7 +76,7 @@ export class ClockFollowers {
     const entry = this.#programs.get(params.user)
     if (params.action === 'listen') await this.#listen(params.socket, { ...params, isPaused: false })
     else if (entry !== undefined && params.action === 'close') {
-      entry.server.close()
+      void entry.close()
       this.#programs.delete(params.user)
     } else if (entry !== undefined && params.action !== 'ask') entry.program.isPaused = params.action === 'pause'
     return this.#follows(params.user)
@@ -94,15 +93,15 @@ export class ClockFollowers {
   }
 
   close(): void {
-    for (const { server } of this.#programs.values()) server.close()
+    for (const { close } of this.#programs.values()) void close()
     for (const follower of this.#followers) follower.close()
   }
 
   async #listen(socket: string, program: FollowingProgram): Promise<void> {
-    if (Buffer.byteLength(socket) > socketPathMax) throw new Error(`the path ${socket} is too long for a socket: set a shorter TMPDIR`)
-    const server = createServer(connection => this.#accept(connection, program))
-    await once(server.listen(socket).unref(), 'listening')
-    this.#programs.set(program.user, { program, server })
+    // On Unix, the Go client needs a real socket.
+    if (hasUnixSockets && !fitsSocketPath(socket)) throw new Error(`the path ${socket} is too long for a socket: set a shorter TMPDIR`)
+    const close = await listenOnLocalSocket(socket, connection => this.#accept(connection, program), { isBackground: true })
+    this.#programs.set(program.user, { program, close })
   }
 
   #accept(connection: Socket, program: FollowingProgram): void {

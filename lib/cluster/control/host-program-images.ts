@@ -4,7 +4,7 @@ import { statSync } from 'node:fs'
 import * as path from 'node:path'
 import type { ProgramImage } from '../../containers/host-program/index.js'
 import { formatImage, parseImage } from '../../containers/registry/index.js'
-import { findExecutable } from '../../io/process/node/index.js'
+import { findExecutable, isProgramPath, makeExecutableAdvice } from '../../runtime/platform/index.js'
 import { type AddedImages, readAddedImages, writeAddedImages } from '../saved-host-program-images.js'
 import type { ChangeableCluster } from './start-stop-machines.js'
 import { updateComponentArgs } from './start-stop-machines.js'
@@ -90,8 +90,8 @@ function notRunnableReason(arg: string, cwd: string): string {
   if (/^\w+=/.test(arg)) return `is not a program: set variables with --env ${arg}`
   if (/\s/.test(arg)) return 'is not a program: pass each argument separately, or put `sh -c` before it'
   if (statSync(path.resolve(cwd, arg), { throwIfNoEntry: false })?.isFile() !== true)
-    return arg.includes('/') ? `does not exist in ${cwd}` : 'is not on PATH'
-  return arg.includes('/')
-    ? 'is not executable: name its interpreter first, or `chmod +x` it'
+    return isProgramPath(arg) ? `does not exist in ${cwd}` : 'is not on PATH'
+  return isProgramPath(arg)
+    ? `is not executable: name its interpreter first, or ${makeExecutableAdvice}`
     : `is not on PATH: name its interpreter first, or use ./${arg}`
 }

@@ -14,8 +14,10 @@ import {
 } from '../../faults/index.js'
 import type { ComponentFaults, Targets } from '../../faults/threads/index.js'
 import type { ApiRef } from '../../kubernetes/client/index.js'
+import type { Pod } from '../../kubernetes/kinds/index.js'
 import { dnsActor } from '../../kubernetes/names/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
+import { hasSignals } from '../../runtime/platform/index.js'
 import type { ActorPlacement } from '../../runtime/threads/index.js'
 import { clusterSupervisor, rootSupervisor } from '../../topology/index.js'
 import type { ClusterInfo } from '../read-only-cluster-views.js'
@@ -70,7 +72,10 @@ export class TopologyDiscovery {
       parts,
       ...bypassesOf(this.#cluster),
       runtimes: runtimesOf(this.#cluster),
-      ...(typeof pods === 'string' ? { pods: [], podsProblem: pods } : { pods: pods.map(podInfoOf).map(markIfExternal) })
+      ...(!hasSignals && { unpausable: ['program' as const] }),
+      ...(typeof pods === 'string'
+        ? { pods: [], podsProblem: pods }
+        : { pods: (await podInfosOf(pods, this.#cluster)).map(markIfExternal) })
     }
     if (wanted.zones !== true && wanted.names?.some(name => isUnknownName(name, localTopology)) !== true) return localTopology
     const listed = wanted.zones === true ? nodes : await this.#list('nodes')
@@ -179,6 +184,17 @@ export class TopologyDiscovery {
     }
     return 'no apiserver lists them: run `kabuki status` to see why'
   }
+}
+
+async function podInfosOf(pods: readonly unknown[], { config, dataDir }: ClusterInfo): Promise<PodInfo[]> {
+  if (hasSignals) return pods.map(podInfoOf)
+  const { findModule } = await import('../../containers/images/index.js')
+  const { images } = withAddedImages(config, dataDir)
+  return pods.map(pod => {
+    const { containers, initContainers = [] } = (pod as Pod).spec
+    const programs = [...initContainers, ...containers].filter(({ image = '' }) => findModule(image, images)?.program !== undefined)
+    return { ...podInfoOf(pod), unpausable: programs.map(({ name }) => name) }
+  })
 }
 
 function runtimesOf({ config, dataDir }: ClusterInfo): RuntimeName[] {

@@ -1,6 +1,7 @@
 // Checks the prerequisites of real containers before anything starts, and reports all missing ones in one message.
 
 import { findTool, runInUserNamespace } from '../../io/namespace/node/index.js'
+import { hasLinuxKernel, needsLinuxMessage } from '../../runtime/platform/index.js'
 
 /** Each program, and its package in Debian and Ubuntu. */
 const packageOf: Readonly<Record<string, string>> = {
@@ -27,10 +28,14 @@ const packageManagers = [
  * that both problems are reported together. Otherwise, creating the namespace reveals whether that is allowed.
  */
 export async function checkRequirements(): Promise<void> {
+  if (!hasLinuxKernel)
+    throw new Error(
+      `${needsLinuxMessage('--runtime runc')}, or leave the flag out and run your own program as a pod with \`kabuki image add\``
+    )
   const hasTool = (tool: string): boolean => findTool(tool) !== undefined
-  const text = missingToolsText(process.platform, hasTool)
+  const text = missingToolsText(hasTool)
   if (text === undefined) return
-  if (process.platform === 'linux' && hasTool('unshare'))
+  if (hasTool('unshare'))
     await runInUserNamespace(['true']).catch((error: Error) => {
       throw new Error(`${text}. Also, ${error.message}`)
     })
@@ -38,9 +43,7 @@ export async function checkRequirements(): Promise<void> {
 }
 
 /** Returns a message that explains what to install, or undefined if nothing is missing. */
-export function missingToolsText(platform: string, hasTool: (tool: string) => boolean): string | undefined {
-  if (platform !== 'linux')
-    return '--runtime runc needs Linux: run kabuki in a Linux virtual machine, or leave the flag out and run your own program as a pod with `kabuki image add`'
+export function missingToolsText(hasTool: (tool: string) => boolean): string | undefined {
   const missing = Object.keys(packageOf).filter(tool => !hasTool(tool))
   if (missing.length === 0) return undefined
   const manager = packageManagers.find(({ tool }) => hasTool(tool))

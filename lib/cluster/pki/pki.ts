@@ -4,10 +4,11 @@
 // They are reused while they are valid and cover the requested names. A new CA also replaces everything that the old one signed.
 
 import { createPublicKey, sign, X509Certificate } from 'node:crypto'
-import { chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
 import { type CertificateAndKey, type LeafSubject, makeAuthority, makeLeaf } from '../../io/crypto/node/x509/index.js'
+import { replaceFile } from '../../runtime/platform/index.js'
 
 export interface PkiOptions {
   readonly directory: string
@@ -147,5 +148,5 @@ function writeKeyPair(directory: string, name: string, issued: CertificateAndKey
 export function writeFileAtomically(path: string, text: string): void {
   const tempPath = `${path}.${process.pid}.tmp`
   writeFileSync(tempPath, text, { mode: 0o600 })
-  renameSync(tempPath, path)
+  replaceFile(tempPath, path)
 }

@@ -19,7 +19,7 @@ export interface ProgramImage {
 type RequestedContainer = Pick<ContainerConfig, 'image' | 'command' | 'args' | 'env'>
 
 /** These interpreters pass all arguments after a script's name on to that script. */
-const interpreters = /(^|\/)(node|nodejs|python[\d.]*|ruby|perl|php|sh|bash)$/
+const interpreters = /(^|[\\/])(node|nodejs|python[\d.]*|ruby|perl|php|sh|bash)(\.exe)?$/
 
 /** Variables that can make a loader, shell, language runtime or common tool load code, run a command or write a file. */
 const restrictedVariables = new RegExp(

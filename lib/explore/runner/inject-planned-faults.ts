@@ -1,7 +1,8 @@
 // Implements each kind of plan. Each function runs the plan's step, injects the fault, records when it fired, and ends it.
 
+import { hasSignals } from '../../runtime/platform/index.js'
 import { matchesGlob } from '../../runtime/std/index.js'
-import type { KubernetesObject, RuleHandle } from '../../testing/index.js'
+import type { KubernetesObject, Program, RuleHandle } from '../../testing/index.js'
 import { type DriftTarget, type Plan, type PlanKind, qualifiedResourceOf, stepsUser } from '../analysis/index.js'
 import { type ApiRuleOptions, addRule, addWriteRule, recordFiredAtRequest, staleCacheMs } from './fault-rules.js'
 import { waitUntilQuiet } from './idle-detection.js'
@@ -209,13 +210,23 @@ async function failOverLeader(runner: StepRunner): Promise<void> {
   if (revision === undefined) return
   runner.recordFired(started.revision, started.atMs)
   await waitUntilIdle(runner)
-  if (oldLeader.pid !== undefined) standby.pause()
+  const resumeStandby = oldLeader.pid === undefined ? undefined : await stall(runner, standby)
   await runner.startStep()
   await waitUntilQuiet(runner, { isOver: quietMs => quietMs >= catchUpMs, limitMs: headStartMs })
-  standby.resume()
+  await resumeStandby?.()
   await runner.finishStep()
   await operator.kill(oldLeader)
   await cut.heal()
+}
+
+/** Pauses a program, or holds its requests where processes cannot be paused. Returns the function that undoes this. */
+async function stall({ cluster }: StepRunner, program: Program): Promise<() => unknown> {
+  if (hasSignals) {
+    program.pause()
+    return () => program.resume()
+  }
+  const rule = await cluster.chaos.api({ user: program.user, hold: 'before' })
+  return () => rule.heal()
 }
 
 function driftChild(runner: StepRunner, plan: Plan): Promise<void> {

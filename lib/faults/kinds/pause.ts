@@ -4,8 +4,10 @@
 import { formatDuration } from '../../runtime/std/index.js'
 import { addEffect } from '../down-and-paused-actors.js'
 import type { FaultKind } from '../fault-kind-definition.js'
+import { runtimeWarnings } from '../fault-limitation-warnings.js'
 import type { HostAction } from '../injector-backend-interface.js'
 import { formatLines } from '../message-formatting.js'
+import type { PodInfo } from '../targets/topology.js'
 import { proxyWarnings } from './kube-proxy-warnings.js'
 import {
   addPodConditions,
@@ -19,6 +21,13 @@ import {
   runningPodsOf
 } from './pod-faults.js'
 
+const noPauseReason = 'Windows cannot pause a process: use WSL 2 for that'
+
+function unpausableRejection(pods: readonly PodInfo[], container: string | undefined): string | undefined {
+  const pod = pods.find(({ unpausable = [] }) => unpausable.some(name => name === (container ?? name)))
+  return pod && `pod ${pod.name} runs a host program, and ${noPauseReason}`
+}
+
 export const pause: FaultKind<'pause', ContainerFilter> = {
   name: 'pause',
   summary: 'freeze the target, like a hung process',
@@ -27,8 +36,19 @@ export const pause: FaultKind<'pause', ContainerFilter> = {
   rejection: (resolved, topology) =>
     resolved.hit.pods.length === 0
       ? containerOptionRejection(resolved)
-      : (podsRejection(resolved) ?? notRunningRejection(resolved, topology)),
-  warnings: (resolved, topology) => [...containerWarnings(resolved), ...proxyWarnings(resolved, topology)],
+      : (podsRejection(resolved) ??
+        notRunningRejection(resolved, topology) ??
+        unpausableRejection(resolved.hit.pods, resolved.fault.container)),
+  warnings: (resolved, topology) => [
+    ...containerWarnings(resolved),
+    ...proxyWarnings(resolved, topology),
+    ...runtimeWarnings(
+      { ...resolved.hit, pods: [], selections: [] },
+      topology,
+      topology.unpausable ?? [],
+      containers => `${containers} keep running, because ${noPauseReason}`
+    )
+  ],
   heldComponents: ({ hit }) => hit.parts.map(({ name }) => name),
   addConditions(conditions, resolved) {
     addEffect(conditions.parts, resolved.hit.held, 'isPaused')

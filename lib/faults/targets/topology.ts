@@ -8,6 +8,8 @@ export interface FaultTopology {
   readonly parts: readonly ComponentInfo[]
   /** The container runtimes that the nodes support. Absent if the machines are not a Kubernetes cluster. */
   readonly runtimes?: readonly RuntimeName[]
+  /** The runtimes whose containers the host cannot pause. */
+  readonly unpausable?: readonly RuntimeName[]
   /** Empty unless pods were requested. */
   readonly pods: readonly PodInfo[]
   /** Why the requested pods could not be listed. */
@@ -80,6 +82,8 @@ export interface PodInfo {
   /** True if the pod's node runs outside this process. */
   readonly isForeign?: true
   readonly hostNetwork?: true
+  /** The containers that the host cannot pause. */
+  readonly unpausable?: readonly string[]
 }
 
 export interface ContainerInfo {

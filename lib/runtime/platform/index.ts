@@ -4,4 +4,31 @@ export { cacheFolder, homeFolder } from './cache-folder.js'
 export { type DiskEntry, DiskNames, type FileNameRules, fileNameRulesOf, isAllowedFileName } from './file-names.js'
 export { fileKeyOf, isOwnFile, unixModeOf } from './file-stats.js'
 export { needsSync, skipSyncsIn, syncPath, syncPathBlocking } from './file-syncs.js'
+export { canCreateSymlinks, createLink } from './links.js'
+export {
+  type CloseLocalSocket,
+  connectToLocalSocket,
+  fitsSocketPath,
+  hasUnixSockets,
+  listenOnLocalSocket,
+  removeLocalSocket,
+  temporarySocketPath
+} from './local-sockets.js'
+export { browserCommand, openBrowser } from './open-browser.js'
 export { hasLinuxKernel } from './operating-system.js'
+export { hasFileModes, makePrivateTempFolder, needsAccessList, restrictToOwner } from './private-files.js'
+export { createProcessGuard, type ProcessExit, type ProcessGuard, type ProcessTree, type TreeOptions } from './process-trees.js'
+export { baseVariables, isWindowsSystemVariable, programEnvironment } from './program-environment.js'
+export {
+  type CommandLine,
+  commandLineOf,
+  findExecutable,
+  isProgramPath,
+  makeExecutableAdvice,
+  programCandidates,
+  shellCommandLine
+} from './program-lookup.js'
+export { replaceFile } from './replace-file.js'
+export { hasSignals, stopSignals, survivesParent } from './signals.js'
+export { needsLinuxMessage, requireUnix } from './unsupported-features.js'
+export { commandWithVariable, detectShell, quoteForShell, setVariableCommand } from './user-shell.js'

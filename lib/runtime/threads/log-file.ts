@@ -10,7 +10,7 @@ const waitingLinesMax = 10_000
 const fileBytesMax = 4 << 20
 
 export class LogFile {
-  readonly #file: string | undefined
+  #file: string | undefined
   #descriptor = -1
   #lines: string[] = []
   #scheduled = false
@@ -46,6 +46,14 @@ export class LogFile {
     } catch {
       this.#dropped += lines.length
     }
+  }
+
+  /** Later lines are dropped. Windows cannot remove a directory that has an open file. */
+  close(): void {
+    this.flush()
+    if (this.#descriptor >= 0) fs.closeSync(this.#descriptor)
+    this.#descriptor = -1
+    this.#file = undefined
   }
 
   #open(file: string): void {

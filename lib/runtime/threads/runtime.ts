@@ -324,7 +324,7 @@ export class Runtime implements ThreadDirectory {
     for (const address of [...this.#main.dispatcher.addresses()])
       if (address !== clientAddress) await this.#main.kill(address, 'the cluster stops')
     this.#main.close()
-    this.#log.flush()
+    this.#log.close()
     if (this.#options.dataDir === undefined) fs.rmSync(this.dataDir, { recursive: true, force: true })
   }
 

@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads'
 import type { AnyActor } from '../actor/index.js'
+import { hasLinuxKernel } from '../platform/index.js'
 import { type ThreadListener, ThreadWithListener } from './actor-event-listener.js'
 import { ClusterClock } from './clocks/cluster-clock.js'
 import { exitReasonSlot, type ThreadDirectory, type ThreadExitReason, threadExitReasons } from './control-protocol.js'
@@ -66,6 +67,6 @@ export function runWorker<R extends ActorCatalog>(
 /** Sets the thread's name on Linux, for `top -H` and benchmarks. Linux keeps only 15 characters, so the machine name is omitted. */
 function nameThread(name: string): void {
   try {
-    if (process.platform === 'linux') writeFileSync('/proc/thread-self/comm', name.slice(name.indexOf('/') + 1))
+    if (hasLinuxKernel) writeFileSync('/proc/thread-self/comm', name.slice(name.indexOf('/') + 1))
   } catch {} // If /proc is not writable, the thread keeps the name of its process.
 }

@@ -4,13 +4,14 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { ensureCachedFolder } from '../cached-folder.js'
-import { goEdits, goFiles, goReleases } from './go-sources.js'
+import { goEdits, goEditsForWindows, goFiles, goReleases } from './go-sources.js'
 
 /** The values that `go env` reports. */
 export interface GoToolchain {
   readonly GOVERSION: string
   readonly GOROOT: string
   readonly GOMODCACHE: string
+  readonly GOOS?: string
 }
 
 const goTimeoutMs = 300_000 // Go may download a toolchain first.
@@ -28,7 +29,7 @@ export function goClockFlag(): string {
 }
 
 function detectGoToolchain(): GoToolchain {
-  const args = ['env', '-json', 'GOVERSION', 'GOROOT', 'GOMODCACHE']
+  const args = ['env', '-json', 'GOVERSION', 'GOROOT', 'GOMODCACHE', 'GOOS']
   try {
     return JSON.parse(execFileSync('go', args, { encoding: 'utf8', stdio: 'pipe', timeout: goTimeoutMs }))
   } catch (error) {
@@ -38,7 +39,7 @@ function detectGoToolchain(): GoToolchain {
 }
 
 /** Returns the new text of each file, by its absolute path. Throws if the clock cannot work with this toolchain. */
-export function buildOverlay({ GOVERSION, GOROOT, GOMODCACHE }: GoToolchain, read: (path: string) => string): Record<string, string> {
+export function buildOverlay({ GOVERSION, GOROOT, GOMODCACHE, GOOS }: GoToolchain, read: (path: string) => string): Record<string, string> {
   const release = /^go(\d+\.\d+)/.exec(GOVERSION)?.[1] ?? ''
   const supported = `Go ${goReleases.join(' or ')}`
   if (!goReleases.includes(release))
@@ -51,7 +52,7 @@ export function buildOverlay({ GOVERSION, GOROOT, GOMODCACHE }: GoToolchain, rea
     )
   const pathOf = (file: string): string => join(GOROOT, 'src', file)
   const files = Object.fromEntries(Object.entries(goFiles).map(([file, text]) => [pathOf(file), text]))
-  for (const { file, old, replacement } of goEdits) {
+  for (const { file, old, replacement } of [...goEdits, ...(GOOS === 'windows' ? goEditsForWindows : [])]) {
     const parts = (files[pathOf(file)] ?? read(pathOf(file))).split(old)
     if (parts.length !== 2)
       throw new Error(`${pathOf(file)} is not the file that kabuki knows: use an unmodified ${supported}, or upgrade kabuki`)

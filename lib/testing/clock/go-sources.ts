@@ -2,6 +2,8 @@
 //
 // lib/cluster/control/connect-program-to-clock.ts describes the protocol. Without a cluster, both offsets stay 0 and the program behaves as usual.
 
+import { dialOnUnix, dialOnWindows } from './go-socket-sources.js'
+
 /**
  * The Go releases that the overlay works with, which are those that the Go project supports. The code below uses
  * internals of the Go runtime, so test each new release before you add it.
@@ -31,6 +33,12 @@ export const goEdits: readonly GoEdit[] = [
   // certificates are valid for only a week.
   { file: 'crypto/tls/common.go', old: 't = time.Now\n', replacement: 't = kabukiRealNow\n' },
   append('testing/testing.go', 'm.timer = time.AfterFunc(*timeout, func() {', 'if kabukiPostponed(m, deadline) { return }')
+]
+
+/** These edits are needed only to build for Windows. */
+export const goEditsForWindows: readonly GoEdit[] = [
+  append('internal/poll/fd_windows.go', 'func (fd *FD) Read(buf []byte) (int, error) {', countsTransfer),
+  append('internal/poll/fd_windows.go', 'func (fd *FD) Write(buf []byte) (int, error) {', countsTransfer)
 ]
 
 const runtime = `package runtime
@@ -179,13 +187,12 @@ func kabukiRequest() (done func()) {
 }
 `
 
-const osUnix = `//go:build unix
+const osFollower = `//go:build unix || windows
 
 package os
 
 import (
 	"sync"
-	"syscall"
 	"time"
 	_ "unsafe"
 )
@@ -210,18 +217,10 @@ func kabukiConnect(socket string) *File {
 	if cluster := kabukiCluster.Load(); cluster != nil || socket == "" {
 		return cluster
 	}
-	syscall.ForkLock.RLock()
-	fd, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_STREAM, 0)
-	syscall.CloseOnExec(fd)
-	syscall.ForkLock.RUnlock()
-	if err != nil {
+	cluster, dues := kabukiDial(socket), make([]int64, 512)
+	if cluster == nil {
 		return nil
 	}
-	if syscall.Connect(fd, &syscall.SockaddrUnix{Name: socket}) != nil || syscall.SetNonblock(fd, true) != nil {
-		syscall.Close(fd)
-		return nil
-	}
-	cluster, dues := NewFile(uintptr(fd), socket), make([]int64, 512)
 	if !kabukiObey(cluster, dues) {
 		cluster.Close()
 		return nil
@@ -387,7 +386,9 @@ export const goFiles: Readonly<Record<string, string>> = {
   'runtime/kabuki.go': runtime,
   'internal/poll/kabuki.go': poll,
   'os/kabuki.go': os,
-  'os/kabuki_unix.go': osUnix,
+  'os/kabuki_follower.go': osFollower,
+  'os/kabuki_unix.go': dialOnUnix,
+  'os/kabuki_windows.go': dialOnWindows,
   'net/http/kabuki.go': http,
   'crypto/tls/kabuki.go': tls,
   'testing/kabuki.go': testing,

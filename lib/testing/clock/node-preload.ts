@@ -3,8 +3,9 @@
 // lib/cluster/control/connect-program-to-clock.ts describes the protocol.
 
 import { subscribe } from 'node:diagnostics_channel'
-import { connect, Socket } from 'node:net'
+import { Socket } from 'node:net'
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { connectToLocalSocket } from '../../runtime/platform/index.js'
 import { dueTimes, moveClock, nowMs, realTime, replaceTimers } from './node-timers.js'
 
 const commandBytes = 32
@@ -76,8 +77,9 @@ async function handleCommand(command: Buffer): Promise<string> {
 }
 
 /** Resolves once the program has received the cluster's time, or if no cluster listens on the socket. */
-function followClusterClock(path: string): Promise<void> {
-  const cluster = connect(path)
+async function followClusterClock(path: string): Promise<void> {
+  const cluster = await connectToLocalSocket(path).catch(() => undefined)
+  if (cluster === undefined) return
   replaceTimers()
   watchNetwork()
   let received = Buffer.alloc(0)

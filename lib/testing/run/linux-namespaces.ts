@@ -7,7 +7,7 @@ import { closeSync, lstatSync, mkdirSync, openSync, readdirSync, realpathSync, s
 import { connect, type Server, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { SocketSource } from '../../io/namespace/node/index.js'
-import { findExecutable } from '../../io/process/node/index.js'
+import { findExecutable, hasLinuxKernel, requireUnix } from '../../runtime/platform/index.js'
 import { webhookFolder } from './webhook-relay.js'
 
 const toolPath = `${process.env.PATH ?? ''}:/usr/sbin:/usr/bin:/sbin:/bin`
@@ -18,7 +18,7 @@ const userFlags: readonly (readonly string[])[] = [[], ['--map-root-user']]
 
 /** Returns the first of these command prefixes under which `true` runs on this machine. */
 async function firstWorkingPrefix(choices: readonly (readonly string[])[]): Promise<readonly string[] | undefined> {
-  if (process.platform !== 'linux') return undefined
+  if (!hasLinuxKernel) return undefined
   for (const [program = '', ...args] of choices) {
     const error = await new Promise(resolve => execFile(program, [...args, findTool('true')], { timeout: probeTimeoutMs }, resolve))
     if (error === null) return [program, ...args]
@@ -42,6 +42,7 @@ export async function podMountPrefix(
   files: Readonly<Record<string, string>>,
   home: string | undefined
 ): Promise<readonly string[]> {
+  if (!hasLinuxKernel) return []
   try {
     const run = realpathSync('/var/run')
     const account = join(folder, 'secrets/kubernetes.io/serviceaccount')
@@ -69,7 +70,7 @@ export function restoreEnvArgs(env: Readonly<Record<string, string>>): readonly 
 /** Returns whether the folder exists now. It is never removed, because other programs may have something mounted on it. */
 function makeMountPoint(folder: string): boolean {
   try {
-    if (process.platform === 'linux') mkdirSync(folder, { recursive: true })
+    mkdirSync(folder, { recursive: true })
     return lstatSync(folder).isDirectory()
   } catch {
     return false
@@ -135,6 +136,7 @@ const outsideScript = `
 
 /** Creates a network in which only the API is reachable, at its usual address. `connect` works only if `acceptsConnections` is true. */
 export async function createIsolatedNetwork(apiPort: number, acceptsConnections: boolean): Promise<ProgramNetwork> {
+  requireUnix('isolate')
   const args = await isolationPrefix()
   if (args === undefined) throw new Error('isolate: requires Linux, `unshare`, `nsenter`, `ip` and permission to create namespaces')
   const [inside, outside] = [startScript(args, insideScript, apiPort), startScript([], outsideScript, apiPort)] as const

@@ -3,12 +3,20 @@
 // The program gets its own user, ports and folder, and inherits only PATH from this process. It never outlives this process, and it is
 // never restarted automatically.
 
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { ClaimedPort } from '../../cluster/index.js'
 import { claimProgramPort } from '../../io/network/index.js'
-import { type ProcessExit, ProcessGroup, ProcessGuard } from '../../io/process/node/index.js'
+import { ProcessGroup } from '../../io/process/node/index.js'
+import {
+  baseVariables,
+  commandLineOf,
+  createProcessGuard,
+  makePrivateTempFolder,
+  type ProcessExit,
+  type ProcessGuard,
+  requireUnix
+} from '../../runtime/platform/index.js'
 import type { BoundRole } from './apply-installation.js'
 import { hostNetwork, type ProgramNetwork, podMountPrefix, restoreEnvArgs } from './linux-namespaces.js'
 import { ephemeralPortFirst, listeningPortsOf } from './listening-ports.js'
@@ -111,8 +119,8 @@ export class Program {
     identity: Awaited<ReturnType<ProgramTemplate['identity']>>,
     onExit: ReplicaOptions['onExit']
   ) {
-    const folder = mkdtempSync(join(tmpdir(), 'kabuki-program-'))
-    this.#guard = new ProcessGuard(folder)
+    const folder = makePrivateTempFolder('kabuki-program-')
+    this.#guard = createProcessGuard(folder)
     this.#clock = new ProgramClock(template.clock, identity.user, folder)
     this.#template = template
     this.#files = { ...template.files, [kubeconfigFile]: identity.kubeconfig }
@@ -170,8 +178,9 @@ export class Program {
     return this.#enqueue(() => killed.then(() => this.#kill()).then(() => this.#start()))
   }
 
-  /** Sends SIGSTOP. The program keeps its connections and memory, but does nothing. */
+  /** Sends SIGSTOP. The program keeps its connections and memory, but does nothing. Throws on Windows. */
   pause(): void {
+    requireUnix('pausing a program')
     if (this.#process === undefined) throw new Error(`${this.user} is not running`)
     this.#process.signal('SIGSTOP')
     this.#isPaused = true
@@ -245,6 +254,7 @@ export class Program {
       { namespace, ...login },
       this.webhooks.length > 0 ? this.dir : undefined
     )
+    if (login !== undefined) requireUnix('in-cluster login')
     if (login !== undefined && this.#podMountPrefix.length === 0)
       throw new Error('in-cluster login requires Linux, `unshare` and permission to create a mount namespace')
   }
@@ -263,10 +273,9 @@ export class Program {
       )
     const command = this.#template.words.map(fillPlaceholders)
     const templateEnv = Object.fromEntries(Object.entries(this.#template.env).map(([name, value]) => [name, fillPlaceholders(value)]))
-    const env = { HOME: this.dir, TMPDIR: this.dir, KUBECONFIG: this.kubeconfig, ...templateEnv, ...this.#clock.env(templateEnv) }
+    const env = { ...baseVariables(this.dir, this.dir), KUBECONFIG: this.kubeconfig, ...templateEnv, ...this.#clock.env(templateEnv) }
     const inPod = this.#podMountPrefix.length === 0 ? [] : [...this.#podMountPrefix, ...restoreEnvArgs(env)]
-    const started = await ProcessGroup.start({
-      args: [...this.#network.words, ...inPod, ...command],
+    const started = await ProcessGroup.start(commandLineOf([...this.#network.words, ...inPod, ...command]), {
       env,
       cwd: this.#template.cwd,
       guard: this.#guard,
@@ -293,7 +302,7 @@ export class Program {
 
   /** Recreates the program's folder. As in a new container, the files of the previous process are gone. */
   #resetFolder(): void {
-    rmSync(this.dir, { recursive: true, force: true })
+    rmSync(this.dir, { recursive: true, force: true, maxRetries: 5 })
     for (const [name, text] of Object.entries(this.#files)) {
       mkdirSync(dirname(join(this.dir, name)), { recursive: true })
       writeFileSync(join(this.dir, name), text, { mode: 0o600 })

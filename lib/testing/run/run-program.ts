@@ -3,8 +3,8 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { FollowParams, HistoryOptions } from '../../cluster/index.js'
-import { findExecutable } from '../../io/process/node/index.js'
 import { isMap } from '../../kubernetes/object/index.js'
+import { findExecutable, isProgramPath, makeExecutableAdvice } from '../../runtime/platform/index.js'
 import type { Client } from '../client.js'
 import type { Account } from '../user-kubeconfigs.js'
 import { install, webhooksOf } from './apply-installation.js'
@@ -114,7 +114,7 @@ export function readCommand(command: readonly string[], options: RunOptions): { 
 function notRunnableMessage(name: string, cwd: string): string {
   const exists = existsSync(resolve(cwd, name))
   if (!exists && /\s/.test(name)) return `program ${JSON.stringify(name)} not found: pass each argument as a separate string`
-  if (!name.includes('/')) return `program ${name} not found on the PATH${exists ? `: write ./${name} for the one in ${cwd}` : ''}`
+  if (!isProgramPath(name)) return `program ${name} not found on the PATH${exists ? `: write ./${name} for the one in ${cwd}` : ''}`
   if (!exists) return `program ${name} not found in ${cwd}: build it first`
-  return `${name} is not executable: put its interpreter before it, or make it executable`
+  return `${name} is not executable: put its interpreter before it, or ${makeExecutableAdvice}`
 }

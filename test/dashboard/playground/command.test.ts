@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { browserCommand } from '../../../bin/open-browser.js'
+import { browserCommand } from '../../../lib/runtime/platform/index.js'
 import { skipUnlessSignals } from '../../prerequisites.js'
 import { exampleFile } from './load-example-and-find-failure.js'
 

@@ -9,7 +9,7 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { syncPath, syncPathBlocking } from '../../../runtime/platform/index.js'
+import { replaceFile, syncPath, syncPathBlocking } from '../../../runtime/platform/index.js'
 import { crc32c } from '../../../runtime/std/index.js'
 import type { TreeChange } from '../host-directory-tree.js'
 import { withOpenFile } from '../host-inodes.js'
@@ -117,7 +117,7 @@ export class VolumeIndex {
     try {
       fs.writeFileSync(temporary, bytes, { mode: 0o600 })
       syncPathBlocking(temporary)
-      fs.renameSync(temporary, this.#file)
+      replaceFile(temporary, this.#file)
     } catch (error) {
       fs.rmSync(temporary, { force: true })
       throw error

@@ -12,7 +12,7 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import type { OpenedVolume } from '../../../kubernetes/kubelet/index.js'
-import { syncPath } from '../../../runtime/platform/index.js'
+import { replaceFile, syncPath } from '../../../runtime/platform/index.js'
 import { type VolumeFolders, volumePaths } from '../../directories/index.js'
 import { confinementMarkerPath } from '../forbid-escaping-symlinks.js'
 import type { HostTree } from '../host-directory-tree.js'
@@ -58,7 +58,7 @@ export class VolumeDisk {
       else if (exists(this.#indexFile) && !VolumeIndex.isIndexFile(this.#indexFile))
         await this.#create(readLegacyVolumeFile(fs.readFileSync(this.#indexFile)), nowMs)
       if (!exists(this.directory) && exists(this.#tempDirectory)) {
-        fs.renameSync(this.#tempDirectory, this.directory)
+        replaceFile(this.#tempDirectory, this.directory)
         await syncPath(fs.realpathSync(path.dirname(this.directory)))
       }
       this.check()
@@ -108,7 +108,7 @@ export class VolumeDisk {
     for (const mark of [this.#markerFile, confinementMarkerPath(this.directory)]) fs.rmSync(mark, { force: true })
     if (exists(this.directory)) {
       await removeAll(this.#tempDirectory)
-      fs.renameSync(this.directory, this.#tempDirectory)
+      replaceFile(this.directory, this.#tempDirectory)
     }
     fs.rmSync(this.#indexFile, { force: true })
     await removeAll(this.#tempDirectory)

@@ -1,3 +1,3 @@
 // Exports the code that JS module containers share with host program containers.
 
-export { writeProjected } from './projected-folder.js'
+export { pathBelow, writeProjected } from './projected-folder.js'

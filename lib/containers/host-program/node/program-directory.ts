@@ -7,8 +7,9 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import type { ContainerConfig, VolumeFiles } from '../../../kubernetes/kubelet/index.js'
+import { baseVariables, createLink } from '../../../runtime/platform/index.js'
 import type { ProgramRun } from '../index.js'
-import { writeFiles, writeProjected } from './projected-folder.js'
+import { pathBelow, writeFiles, writeProjected } from './projected-folder.js'
 
 const accountPath = '/var/run/secrets/kubernetes.io/serviceaccount'
 const terminationMessageBytesMax = 4096
@@ -29,7 +30,7 @@ export class ProgramFiles {
   }
 
   get variables(): Readonly<Record<string, string>> {
-    return { KABUKI_ROOT: this.#root, HOME: path.join(this.folder, 'home'), TMPDIR: path.join(this.folder, 'tmp') }
+    return { KABUKI_ROOT: this.#root, ...baseVariables(path.join(this.folder, 'home'), path.join(this.folder, 'tmp')) }
   }
 
   /** Sets up the container's mounts, and throws if one is not possible. */
@@ -38,7 +39,8 @@ export class ProgramFiles {
     const outerFirst = mounts.map(mount => ({ ...mount, at: this.#hostPath(mount.path) })).sort((a, b) => a.at.length - b.at.length)
     const terminationLogFolder = path.dirname(this.#hostPath(terminationMessagePath))
     const skipsFolder =
-      outerFirst.some(({ at }) => `${terminationLogFolder}/`.startsWith(`${at}/`)) || !terminationLogFolder.startsWith(this.#root)
+      outerFirst.some(({ at }) => (terminationLogFolder + path.sep).startsWith(at + path.sep)) ||
+      !terminationLogFolder.startsWith(this.#root)
     if (!skipsFolder) fs.mkdirSync(terminationLogFolder, { recursive: true })
     for (const { at, volume: name, subPath = '', path: mountPath } of outerFirst) {
       const volume = volumes.find(candidate => candidate.name === name)
@@ -48,7 +50,7 @@ export class ProgramFiles {
       fs.mkdirSync(path.dirname(at), { recursive: true })
       fs.rmSync(at, { recursive: true, force: true }) // A mount hides any existing content.
       const folder = Object.hasOwn(folders, name) ? folders[name] : undefined
-      if (folder !== undefined) fs.symlinkSync(path.join(folder, path.resolve('/', subPath)), at)
+      if (folder !== undefined) createLink(pathBelow(folder, subPath), at)
       else if (subPath !== '') this.#copySubPath(volume, subPath, at)
       else {
         writeProjected(at, volume)
@@ -105,13 +107,13 @@ export class ProgramFiles {
   #copySubPath(volume: VolumeFiles, subPath: string, at: string): void {
     const volumeCopy = fs.mkdtempSync(path.join(this.folder, 'volume-'))
     writeFiles(volumeCopy, volume)
-    const source = path.join(volumeCopy, path.resolve('/', subPath))
+    const source = pathBelow(volumeCopy, subPath)
     if (fs.existsSync(source)) fs.renameSync(source, at)
     else fs.mkdirSync(at)
   }
 
   #hostPath(inContainer: string): string {
-    return path.resolve(this.#root, `.${path.resolve('/', inContainer)}`)
+    return pathBelow(this.#root, inContainer)
   }
 
   /** Returns true if any path component is a symlink. It checks the disk, because the filesystem may be case-insensitive. */

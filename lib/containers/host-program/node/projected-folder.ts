@@ -1,21 +1,55 @@
 // Writes the files of a ConfigMap, Secret or token to a host directory. An update appears atomically, as it does in a pod.
+// Without symlinks, that holds only for each single file.
 
 import fs from 'node:fs'
 import * as path from 'node:path'
 import type { VolumeFiles } from '../../../kubernetes/kubelet/index.js'
+import { canCreateSymlinks, isAllowedFileName, replaceFile } from '../../../runtime/platform/index.js'
 import { switchDataLink } from '../../directories/index.js'
+
+/** Returns the host path for a container's path, with `directory` as its root. Throws if the host would misread a name. */
+export function pathBelow(directory: string, inContainer: string): string {
+  const names = path.posix.normalize(`/${inContainer}`).split('/')
+  const forbidden = names.find(name => !isAllowedFileName(name))
+  if (forbidden !== undefined) throw new Error(`Windows does not allow the file name ${JSON.stringify(forbidden)}: choose another`)
+  return path.join(directory, ...names)
+}
 
 export function writeProjected(directory: string, { files, modes = {} }: Pick<VolumeFiles, 'files' | 'modes'>): void {
   fs.mkdirSync(directory, { recursive: true })
+  if (!canCreateSymlinks) return replaceEachFile(directory, files)
   const data = fs.mkdtempSync(`${directory}/..`)
   writeFiles(data, { files, modes })
   switchDataLink(directory, path.basename(data))
 }
 
+/** The file `..files` lists the previous content, so that mount points in the directory stay. Windows cannot replace read-only files, so modes are not applied. */
+function replaceEachFile(directory: string, files: VolumeFiles['files']): void {
+  const [list, staging] = [path.join(directory, '..files'), fs.mkdtempSync(path.join(directory, '..new-'))]
+  try {
+    writeFiles(staging, { files })
+    const previous: string[] = fs.existsSync(list) ? JSON.parse(fs.readFileSync(list, 'utf8')) : []
+    for (const name of previous) if (!Object.hasOwn(files, name)) fs.rmSync(pathBelow(directory, name), { force: true })
+    fs.writeFileSync(list, JSON.stringify(Object.keys(files)))
+    for (const name of Object.keys(files)) {
+      fs.mkdirSync(path.dirname(pathBelow(directory, name)), { recursive: true })
+      try {
+        replaceFile(pathBelow(staging, name), pathBelow(directory, name))
+      } catch {
+        fs.writeFileSync(pathBelow(directory, name), fs.readFileSync(pathBelow(staging, name))) // The program keeps the file open.
+      }
+    }
+  } finally {
+    fs.rmSync(staging, { recursive: true, force: true })
+  }
+}
+
 /** Writes files into a directory. No path can escape it, and every file is readable by its owner. */
 export function writeFiles(directory: string, { files, modes = {} }: Pick<VolumeFiles, 'files' | 'modes'>): void {
   for (const [relativePath, content] of Object.entries(files)) {
-    const file = path.join(directory, path.resolve('/', relativePath))
+    const file = pathBelow(directory, relativePath)
+    if (fs.existsSync(file) && !fs.readdirSync(path.dirname(file)).includes(path.basename(file)))
+      throw new Error(`this drive cannot tell ${relativePath} from another file of the volume: rename one of them`)
     fs.mkdirSync(path.dirname(file), { recursive: true })
     fs.writeFileSync(file, content, {
       mode: (((Object.hasOwn(modes, relativePath) ? modes[relativePath] : undefined) ?? 0o644) & 0o777) | 0o400

@@ -5,8 +5,16 @@
 import { existsSync } from 'node:fs'
 import { constants } from 'node:os'
 import { hasOwnNetwork, Network } from '../../../io/network/index.js'
-import { findExecutable, type ProcessExit, ProcessGroup, ProcessGuard } from '../../../io/process/node/index.js'
+import { ProcessGroup } from '../../../io/process/node/index.js'
 import type { SignalName, VolumeFiles } from '../../../kubernetes/kubelet/index.js'
+import {
+  commandLineOf,
+  createProcessGuard,
+  findExecutable,
+  isWindowsSystemVariable,
+  type ProcessExit,
+  type ProcessGuard
+} from '../../../runtime/platform/index.js'
 import { type PortServices, scratchDirOf } from '../../../runtime/threads/index.js'
 import { argvOfProgram, type ProgramOwner, type ProgramRun, type ProgramStarted } from '../index.js'
 import { ProgramNetwork } from './network.js'
@@ -49,7 +57,7 @@ export class RunningProgram {
     this.#run = run
     this.#owner = owner
     this.#files = new ProgramFiles(scratchDirOf(services.dataDir), run.config)
-    this.#guard = new ProcessGuard(this.#files.folder)
+    this.#guard = createProcessGuard(this.#files.folder)
     this.#network = new ProgramNetwork(new Network(services), run.config, owner.resolve)
     this.#unsubscribe = services.onPause(change => {
       if (change === 'killed') this.close()
@@ -69,7 +77,9 @@ export class RunningProgram {
         this.close()
         this.#owner.exited({ ...exit, ...(terminationMessage !== undefined && { lastWords: terminationMessage }) })
       })
-      return { moved: this.#network.moved, notes: this.#network.notes }
+      const { moved, notes } = this.#network
+      const signalNote = `Container ${this.#run.config.name} will be killed without SIGTERM: on Windows, only a command that starts with node receives it`
+      return { moved, notes: group.receivesSignals ? notes : [...notes, signalNote] }
     } catch (error) {
       this.close()
       throw error
@@ -84,7 +94,8 @@ export class RunningProgram {
     if (!existsSync(cwd)) throw new Error('the directory in which its image was added is gone')
     const file = findExecutable(name, this.#env.PATH ?? '', cwd)
     if (file === undefined) throw new Error(`exec: ${JSON.stringify(name)}: executable file not found in $PATH`)
-    const group = await ProcessGroup.start({ args: [file, ...args], env: this.#env, cwd, guard: this.#guard, hasInput, isAwaited: true })
+    const options = { env: this.#env, cwd, guard: this.#guard, hasInput, isAwaited: true, expectsSignals: this.#mainGroup === undefined }
+    const group = await ProcessGroup.start(commandLineOf([file, ...args]), options)
     this.#groups.add(group)
     const written = forwardOutput(group, write)
     const ended = group.ended.then(async exit => {
@@ -123,6 +134,9 @@ export class RunningProgram {
     const { program, config, folders } = this.#run
     if (hasOwnNetwork() && !program.trustPods && config.volumes.some(({ lasts }) => lasts === true))
       throw new Error('real containers can put symlinks to host files into a claim: add the image again with --trust-pods to mount one')
+    const restricted = Object.keys(config.env).find(name => isWindowsSystemVariable(name) && config.env[name] !== program.env[name])
+    if (restricted !== undefined && !program.trustPods)
+      throw new Error(`a pod may not set ${restricted} of a host program: remove it, or add the image again with --env ${restricted}=VALUE`)
     this.#files.mount(folders) // Mount before the first await, so that no volume update can arrive earlier.
     const ports = await this.#network.expose()
     const argv = argvOfProgram(program, config)

@@ -9,7 +9,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Mount, VolumeFiles } from '../../../kubernetes/kubelet/index.js'
-import { writeProjected } from '../../host-program/node/index.js'
+import { pathBelow, writeProjected } from '../../host-program/node/index.js'
 
 /** The functions of `node:fs` whose first argument is a path to read. */
 const readFunctions = [
@@ -73,8 +73,10 @@ export class ModuleFiles {
     if (typeof file !== 'string' && !(file instanceof URL && file.protocol === 'file:')) return file
     const requested = path.resolve(typeof file === 'string' ? file : fileURLToPath(file))
     if (this.#root === undefined || requested.startsWith(this.#root)) return file
-    const mount = this.#mounts.find(candidate => requested === candidate.path || requested.startsWith(`${candidate.path}/`))
+    // On Windows, `/etc/app` resolves to a folder on the current drive.
+    const inContainer = `/${requested.slice(path.parse(requested).root.length).replaceAll(path.sep, '/')}`
+    const mount = this.#mounts.find(candidate => inContainer === candidate.path || inContainer.startsWith(`${candidate.path}/`))
     const directory = mount && this.#directories.get(mount.volume)
-    return directory === undefined ? file : path.join(directory, mount?.subPath ?? '', requested.slice(mount?.path.length))
+    return directory === undefined ? file : path.join(pathBelow(directory, mount?.subPath ?? ''), inContainer.slice(mount?.path.length))
   }
 }

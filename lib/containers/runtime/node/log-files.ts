@@ -3,6 +3,7 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
+import { replaceFile } from '../../../runtime/platform/index.js'
 import { LogBuffer, type LogLine, logBytesMax } from '../index.js'
 
 interface LoggedContainer {
@@ -37,7 +38,7 @@ export class LogFile {
 
   append(lines: readonly LogLine[]): void {
     if (this.#bytes > logBytesMax) {
-      fs.renameSync(this.#file, rotatedPathOf(this.#file))
+      replaceFile(this.#file, rotatedPathOf(this.#file))
       this.#bytes = 0
     }
     const bytes = Buffer.from(lines.map(line => `${JSON.stringify(line)}\n`).join(''))

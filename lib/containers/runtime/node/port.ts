@@ -5,6 +5,7 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { hasOwnNetwork } from '../../../io/network/index.js'
 import { definePort, machineOf, type PortFactory, reject, rejectOnThrow, waitForCredit } from '../../../runtime/actor/index.js'
+import { replaceFile } from '../../../runtime/platform/index.js'
 import { type PortServices, unlockDirectories } from '../../../runtime/threads/index.js'
 import { podFolderOf, podsFolderOf, removeDirectory } from '../../directories/index.js'
 import { LogStream, type PodDiskProtocol } from '../index.js'
@@ -47,7 +48,7 @@ export const podDisk =
 async function removePodFolder(folder: string): Promise<void> {
   if (!fs.existsSync(folder)) return
   const renamed = path.join(path.dirname(folder), `removed-${randomUUID()}`)
-  fs.renameSync(folder, renamed)
+  replaceFile(folder, renamed)
   // A real container that is still dying can replace a directory with a link, which Node's `rm` would follow.
   if (hasOwnNetwork()) return removeDirectory(renamed)
   const removeAll = (): Promise<void> => fs.promises.rm(renamed, { recursive: true, force: true, maxRetries: 3 })

@@ -7,6 +7,7 @@ import * as path from 'node:path'
 import { pipeline } from 'node:stream'
 import { createGzip } from 'node:zlib'
 import { definePort, type PortFactory, type Rejection, reject, rejectOnThrow } from '../../../runtime/actor/index.js'
+import { replaceFile } from '../../../runtime/platform/index.js'
 import { decodeTextFile } from '../../../runtime/std/index.js'
 import { type LogRotation, type NamedFilesProtocol, namedFileBytesMax } from '../index.js'
 
@@ -55,7 +56,7 @@ const pause = new Int32Array(new SharedArrayBuffer(4))
 function rotate(file: string, { backupsMax, ageMsMax, isCompressed = false }: LogRotation): void {
   const { dir, name, ext } = path.parse(file)
   const time = new Date().toISOString().replace('Z', '').replaceAll(':', '-')
-  fs.renameSync(file, path.join(dir, `${name}-${time}${ext}`))
+  replaceFile(file, path.join(dir, `${name}-${time}${ext}`))
   const rotatedMsOf = (fileName: string): number => {
     const suffix = fileName.endsWith(`${ext}${compressedSuffix}`) ? `${ext}${compressedSuffix}` : ext
     return fileName.startsWith(`${name}-`) && fileName.endsWith(suffix)
@@ -86,7 +87,7 @@ function compress(file: string): void {
   pipeline(fs.createReadStream(file), createGzip(), fs.createWriteStream(temporaryPath, { mode: 0o600 }), error => {
     compressing.delete(file)
     if (error !== null && error !== undefined) return fs.rmSync(temporaryPath, { force: true })
-    fs.renameSync(temporaryPath, `${file}${compressedSuffix}`)
+    replaceFile(temporaryPath, `${file}${compressedSuffix}`)
     fs.rmSync(file, { force: true })
   })
 }

@@ -7,6 +7,14 @@ import * as fs from 'node:fs'
 import * as net from 'node:net'
 import * as os from 'node:os'
 import * as path from 'node:path'
+import {
+  connectToLocalSocket,
+  fitsSocketPath,
+  hasUnixSockets,
+  listenOnLocalSocket,
+  removeLocalSocket,
+  temporarySocketPath
+} from '../../../runtime/platform/index.js'
 
 export interface ControlRequest {
   readonly method: string
@@ -16,13 +24,11 @@ export type ControlReply = { readonly result: unknown } | { readonly error: stri
 
 const requestBytesMax = 1 << 20
 const connectionsMax = 640 // Each pending call of a probe holds a connection.
-const socketPathMax = 100 // The system's own limit is about 107 bytes.
 const idleTimeoutMs = 10 * 60_000
 const folderPrefix = 'kabuki-control-'
 
 const defaultSocketPath = (dataDir: string): string => path.join(path.resolve(dataDir), 'control.sock')
-const isShortEnough = (socket: string): boolean => Buffer.byteLength(socket) <= socketPathMax
-const temporaryPath = (name: string): string => path.join(isShortEnough(path.join(os.tmpdir(), name)) ? os.tmpdir() : '/tmp', name)
+const needsLink = (socket: string): boolean => hasUnixSockets && !fitsSocketPath(socket)
 
 /**
  * Returns the path of the socket, which is normally in the data directory. If that path is too long for a socket, a
@@ -33,8 +39,8 @@ export function controlSocketPath(dataDir: string): string {
   const defaultPath = defaultSocketPath(dataDir)
   const linked = readSocketLink(defaultPath)
   if (linked !== undefined) return linked
-  if (isShortEnough(defaultPath)) return defaultPath
-  const legacyPath = temporaryPath(`kabuki-${createHash('sha256').update(defaultPath).digest('hex').slice(0, 16)}.sock`)
+  if (!needsLink(defaultPath) || (fs.existsSync(defaultPath) && fs.lstatSync(defaultPath).isFile())) return defaultPath
+  const legacyPath = temporarySocketPath(`kabuki-${createHash('sha256').update(defaultPath).digest('hex').slice(0, 16)}.sock`)
   const owner = fs.lstatSync(legacyPath, { throwIfNoEntry: false })?.uid
   return owner === undefined || owner === process.getuid?.() ? legacyPath : path.join(os.devNull, 'control.sock')
 }
@@ -59,10 +65,15 @@ function readSocketLink(defaultPath: string): string | undefined {
  */
 export async function serveControlInDataDir(dataDir: string, handle: Parameters<typeof serveControl>[1]): Promise<() => Promise<void>> {
   const defaultPath = defaultSocketPath(dataDir)
-  if (isShortEnough(defaultPath)) return serveControl(defaultPath, handle)
-  const pattern = path.dirname(temporaryPath(`${folderPrefix}XXXXXX/control.sock`))
+  if (!needsLink(defaultPath)) return serveControl(defaultPath, handle)
+  const pattern = path.dirname(temporarySocketPath(`${folderPrefix}XXXXXX/control.sock`))
   const socket = path.join(fs.mkdtempSync(pattern.slice(0, -'XXXXXX'.length)), 'control.sock')
-  fs.symlinkSync(socket, defaultPath)
+  try {
+    fs.symlinkSync(socket, defaultPath) // Earlier releases understand a symlink, but not an address file.
+  } catch {
+    fs.rmdirSync(path.dirname(socket))
+    return serveControl(defaultPath, handle)
+  }
   const close = await serveControl(socket, handle)
   return () => {
     // After this, another cluster may take over the data directory.
@@ -75,7 +86,7 @@ export async function serveControlInDataDir(dataDir: string, handle: Parameters<
 export function removeControlSocket(dataDir: string): void {
   const [defaultPath, socket] = [defaultSocketPath(dataDir), controlSocketPath(dataDir)]
   const linked = readSocketLink(defaultPath)
-  if (fs.existsSync(socket)) fs.rmSync(socket)
+  removeLocalSocket(socket)
   if (linked !== undefined) fs.rmdirSync(path.dirname(linked))
   if (fs.lstatSync(defaultPath, { throwIfNoEntry: false }) !== undefined) fs.unlinkSync(defaultPath)
 }
@@ -86,7 +97,7 @@ export async function serveControl(
   handle: (request: ControlRequest) => Promise<unknown>
 ): Promise<() => Promise<void>> {
   const connections = new Set<net.Socket>()
-  const server = net.createServer(connection => {
+  const accept = (connection: net.Socket): void => {
     connections.add(connection)
     connection.on('close', () => connections.delete(connection))
     connection.setTimeout(idleTimeoutMs, () => connection.destroy())
@@ -102,24 +113,14 @@ export async function serveControl(
         void reply(line, handle).then(text => connection.writable && connection.write(text))
       }
     })
-  })
-  server.maxConnections = connectionsMax
-  const mask = process.umask(0o177)
-  try {
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', reject)
-      server.listen(socketPath, connectionsMax, resolve)
-    })
-  } finally {
-    process.umask(mask)
   }
-  fs.chmodSync(socketPath, 0o600)
-  return () =>
-    new Promise(resolve => {
-      server.close(() => resolve()) // This removes the socket file immediately.
-      // Flush the responses that were already written. Clients that are still waiting see the connection close.
-      for (const connection of connections) connection.destroySoon()
-    })
+  const close = await listenOnLocalSocket(socketPath, accept, { connectionsMax })
+  return () => {
+    const closed = close()
+    // Flush the responses that were already written. Clients that are still waiting see the connection close.
+    for (const connection of connections) connection.destroySoon()
+    return closed
+  }
 }
 
 async function reply(line: string, handle: (request: ControlRequest) => Promise<unknown>): Promise<string> {
@@ -139,7 +140,7 @@ export class NotRunning extends Error {}
 /** Sends one request to a running cluster. */
 export function callControl(socketPath: string, request: ControlRequest, timeoutMs: number): Promise<unknown> {
   return new Promise((resolve, reject) => {
-    const connection = net.connect(socketPath)
+    const connection = new net.Socket()
     const timer = setTimeout(() => fail(new Error(`no response within ${timeoutMs} ms`)), timeoutMs)
     let received = ''
     const fail = (error: Error): void => {
@@ -147,9 +148,7 @@ export function callControl(socketPath: string, request: ControlRequest, timeout
       connection.destroy()
       reject(error)
     }
-    connection.setEncoding('utf8')
-    connection.on('connect', () => connection.write(`${JSON.stringify(request)}\n`))
-    connection.on('error', (error: NodeJS.ErrnoException) => {
+    const onError = (error: NodeJS.ErrnoException): void => {
       const absent = ['ENOENT', 'ENOTDIR', 'ECONNREFUSED', 'ENOTSOCK'].includes(error.code ?? '')
       const isOtherUser = error.code === 'EACCES' || error.code === 'EPERM'
       if (absent) fail(new NotRunning(`no cluster listens at ${socketPath}`))
@@ -157,9 +156,8 @@ export function callControl(socketPath: string, request: ControlRequest, timeout
         fail(
           isOtherUser ? new Error(`the cluster at ${path.dirname(socketPath)} belongs to another user: only that user can reach it`) : error
         )
-    })
-    connection.on('close', () => fail(new NotRunning('the cluster ended')))
-    connection.on('data', (chunk: string) => {
+    }
+    const onData = (chunk: string): void => {
       received += chunk
       const end = received.indexOf('\n')
       if (end < 0) return
@@ -169,6 +167,11 @@ export function callControl(socketPath: string, request: ControlRequest, timeout
       const response = JSON.parse(received.slice(0, end)) as ControlReply
       if ('error' in response) reject(new Error(response.error))
       else resolve(response.result)
-    })
+    }
+    connectToLocalSocket(socketPath, connection).then(() => {
+      connection.on('error', onError).on('close', () => fail(new NotRunning('the cluster ended')))
+      connection.setEncoding('utf8').on('data', onData)
+      connection.write(`${JSON.stringify(request)}\n`)
+    }, onError)
   })
 }

@@ -1,6 +1,7 @@
 // Determines which user and group ids exist in a user namespace. See user_namespaces(7) and subuid(5).
 
 import * as fs from 'node:fs'
+import { hasLinuxKernel } from '../../../runtime/platform/index.js'
 
 export interface IdMapping {
   /**
@@ -22,7 +23,7 @@ export interface IdRange {
 
 /** Returns this process's ID mapping. An ordinary user outside any namespace gets `single`. */
 export function idMapping(): IdMapping {
-  if (process.platform !== 'linux' || process.getuid?.() !== 0) return { kind: 'single', uids: 1, gids: 1 }
+  if (!hasLinuxKernel || process.getuid?.() !== 0) return { kind: 'single', uids: 1, gids: 1 }
   const [users, groups] = [rowsOf('uid_map'), rowsOf('gid_map')]
   const [uids, gids] = [countOf(users), countOf(groups)]
   const isRoot = users.some(({ inside, outside }) => inside === 0 && outside === 0)

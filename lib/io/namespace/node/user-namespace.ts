@@ -9,6 +9,7 @@ import * as fs from 'node:fs'
 import * as os from 'node:os'
 import type { Duplex } from 'node:stream'
 import { promisify } from 'node:util'
+import { hasLinuxKernel } from '../../../runtime/platform/index.js'
 import { explainUnshareFailure } from './explain-namespace-denial.js'
 import { identityMap, subordinateRange } from './id-mapping.js'
 import { findTool, withSystemPath } from './system-tools.js'
@@ -45,7 +46,7 @@ const mapTimeoutMs = 30_000
 
 /** Resolves when the namespace is ready and the program is about to start. */
 export async function unshare(command: readonly string[], options: UnshareOptions): Promise<UnsharedProcess> {
-  if (process.platform !== 'linux') throw new Error('user namespaces need Linux')
+  if (!hasLinuxKernel) throw new Error('user namespaces need Linux')
   if (findTool('unshare') === undefined) throw new Error('user namespaces need `unshare`: install util-linux')
   if (process.getuid?.() === 0) return { child: await start(command, options, mapIdentity), singleIdReason: undefined }
   let singleIdReason: string

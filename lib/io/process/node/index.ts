@@ -1,3 +1,4 @@
 // Exports the code that runs child processes and ensures that they end with their parent.
 
-export { findExecutable, type ProcessExit, ProcessGroup, ProcessGuard } from './process-group.js'
+export type { ProcessExit } from '../../../runtime/platform/index.js'
+export { ProcessGroup } from './process-group.js'

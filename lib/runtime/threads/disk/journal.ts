@@ -16,7 +16,7 @@ import {
   type JournalMark,
   type JournalSegment
 } from '../../actor/index.js'
-import { needsSync, syncPathBlocking } from '../../platform/index.js'
+import { needsSync, replaceFile, syncPathBlocking } from '../../platform/index.js'
 import { throwIfFailing, throwIfFull } from './disk-faults.js'
 import { JournalMarkFile, readMark } from './journal-synced-position-file.js'
 import { readLargeFile } from './read-large-file.js'
@@ -160,7 +160,7 @@ export class Journal {
     const target = this.#fileOf(name)
     throwIfFailing(this.condition())
     if (this.#needsSync) fs.fsyncSync(file.descriptor)
-    fs.renameSync(temporaryOf(target), target)
+    replaceFile(temporaryOf(target), target)
     this.#partialFiles.delete(name)
     fs.closeSync(file.descriptor)
     this.#syncDirectory()
@@ -207,7 +207,7 @@ export class Journal {
     } finally {
       fs.closeSync(descriptor)
     }
-    fs.renameSync(temporary, target)
+    replaceFile(temporary, target)
     this.#syncDirectory()
   }
 
@@ -266,7 +266,7 @@ export class Journal {
       fs.rmSync(file)
       const spareBytes = sizeOf(path.join(this.directory, spareName))
       if (!isDiskFullError(error) || spareBytes === 0) throw error
-      fs.renameSync(path.join(this.directory, spareName), file)
+      replaceFile(path.join(this.directory, spareName), file)
       this.#spareBytes = 0
       this.#useSegment(fs.openSync(file, 'r+'), sequence, spareBytes)
     }
