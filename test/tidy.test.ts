@@ -9,6 +9,7 @@ import { join, resolve as resolvePath } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
 import { banned, functionLinesMax } from './tidy/layout.js'
+import { checkPlatformTests } from './tidy/platform-rule.js'
 import {
   checkActorImports,
   checkEntryPointImports,
@@ -58,6 +59,12 @@ interface Rule {
 const functionWithLines = (lines: number, first: string): string => `${first}\n${'  work()\n'.repeat(lines)}}\n`
 
 const rules: readonly Rule[] = [
+  {
+    name: 'only the platform layer tests the operating system',
+    check: checkPlatformTests,
+    bad: ['f(process.platform)', 'f(os.platform())', "f(platform === 'win32')"].map(text => ['bin/a.ts', text]),
+    good: ['lib/runtime/platform/a.ts', "f(process.platform === 'win32')"]
+  },
   {
     name: 'tests use strict assertions that can fail',
     check: checkStrictMatchers,

@@ -80,7 +80,7 @@ const filesToSave = (text: string): Record<string, string> =>
 /** The playground serves until Ctrl-C, so it runs in the background while its page is requested. */
 function withoutWaitingForCtrlC(command: string): string {
   if (!command.startsWith('npx kabuki playground') || command.includes('--out')) return command
-  const request = "require('http').get(process.argv[1], response => process.exit(response.statusCode === 200 ? 0 : 1))"
+  const request = "require('http').get(process.argv[1], { agent: false }, response => process.exit(response.statusCode === 200 ? 0 : 1))"
   return `${command} >playground.log 2>&1 &
     for second in $(seq 120); do grep -qs ^http playground.log && break; sleep 1; done
     cat playground.log
