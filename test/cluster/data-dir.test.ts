@@ -1,12 +1,13 @@
 import * as fs from 'node:fs'
-import * as net from 'node:net'
 import * as os from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
 import { claimDataDir, holdDataDir, readFacts, resumeClusterMs, writeFacts } from '../../lib/cluster/index.js'
 import { callControl, controlSocketPath, serveControl } from '../../lib/io/control/node/index.js'
+import { connectToLocalSocket, listenOnLocalSocket } from '../../lib/runtime/platform/index.js'
 import { Journal, syncedBytes, undoUnsynced } from '../../lib/runtime/threads/index.js'
 import { assertMode } from '../host.js'
+import { skipUnlessLinux, skipUnlessUnixSockets } from '../prerequisites.js'
 
 const root = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-test-'))
 t.teardown(() => fs.rmSync(root, { recursive: true, force: true }))
@@ -29,20 +30,27 @@ async function startControlServer(
   return { socket, close: await serveControl(socket, handle) }
 }
 
+/** Creates the file that a killed cluster leaves behind. */
+async function leaveStaleSocket(socket: string): Promise<void> {
+  const close = await listenOnLocalSocket(`${socket}.tmp`, () => undefined)
+  fs.linkSync(`${socket}.tmp`, socket)
+  await close()
+}
+
 /** Sends raw bytes, and collects the response until `until` is true or the connection closes. */
-const sendRaw = (
+const sendRaw = async (
   socket: string,
   text: string | Buffer,
   until: (received: string) => boolean
-): Promise<{ received: string; closed: boolean }> =>
-  new Promise((resolve, reject) => {
-    const connection = net.connect(socket)
+): Promise<{ received: string; closed: boolean }> => {
+  const connection = await connectToLocalSocket(socket)
+  return new Promise((resolve, reject) => {
     let received = ''
     const done = (closed: boolean): void => {
       connection.destroy()
       resolve({ received, closed })
     }
-    connection.on('connect', () => connection.write(text))
+    connection.write(text)
     connection.on('data', chunk => {
       received += chunk
       if (until(received)) done(false)
@@ -52,6 +60,7 @@ const sendRaw = (
       error.code === 'EPIPE' || error.code === 'ECONNRESET' ? done(true) : reject(error)
     )
   })
+}
 
 t.test('the control socket is private to its owner and responds to each line', async t => {
   const { socket, close } = await startControlServer(newDirectory())
@@ -89,17 +98,21 @@ t.test('concurrent clients get their own responses, and an oversized request clo
   await t.rejects(callControl(socket, { method: 'ping', params: {} }, timeoutMs), /no cluster listens/)
 })
 
-t.test('a control socket path that is too long is replaced by a short one that is unique to the cluster', async t => {
-  const long = path.join(newDirectory(), 'x'.repeat(60), 'y'.repeat(60))
-  fs.mkdirSync(long, { recursive: true })
-  const { socket, close } = await startControlServer(long)
-  t.ok(socket.length <= 100)
-  t.equal(path.dirname(socket), os.tmpdir())
-  t.not(socket, controlSocketPath(`${long}2`))
-  t.hasStrict(await callControl(controlSocketPath(long), { method: 'ping', params: {} }, timeoutMs), { method: 'ping' })
-  await t.rejects(claimDataDir(long), /already runs/)
-  await close()
-})
+t.test(
+  'a control socket path that is too long is replaced by a short one that is unique to the cluster',
+  { skip: skipUnlessUnixSockets },
+  async t => {
+    const long = path.join(newDirectory(), 'x'.repeat(60), 'y'.repeat(60))
+    fs.mkdirSync(long, { recursive: true })
+    const { socket, close } = await startControlServer(long)
+    t.ok(socket.length <= 100)
+    t.equal(path.dirname(socket), os.tmpdir())
+    t.not(socket, controlSocketPath(`${long}2`))
+    t.hasStrict(await callControl(controlSocketPath(long), { method: 'ping', params: {} }, timeoutMs), { method: 'ping' })
+    await t.rejects(claimDataDir(long), /already runs/)
+    await close()
+  }
+)
 
 t.test("a cluster leaves nothing in the temporary directory, and other users' files there do not block it", async t => {
   const long = path.join(newDirectory(), 'x'.repeat(100))
@@ -133,15 +146,13 @@ t.test('only one cluster can run in a data directory', async t => {
   assertMode(t, dataDir, 0o700)
   const { socket, close } = await startControlServer(dataDir)
   await t.rejects(claimDataDir(dataDir), {
-    message: new RegExp(`a cluster already runs on ${dataDir} \\(pid 4711\\): .*kabuki status --data-dir.*kabuki down --data-dir`)
+    message: new RegExp(
+      `a cluster already runs on ${dataDir.replaceAll('\\', '\\\\')} \\(pid 4711\\): .*kabuki status --data-dir.*kabuki down --data-dir`
+    )
   })
   await close()
   await claimDataDir(dataDir)
-  // Create a stale socket file, as a killed cluster leaves behind.
-  const server = net.createServer().listen(`${socket}.tmp`)
-  await new Promise(resolve => server.once('listening', resolve))
-  fs.linkSync(`${socket}.tmp`, socket)
-  await new Promise(resolve => server.close(resolve))
+  await leaveStaleSocket(socket)
   t.ok(fs.existsSync(socket))
   await claimDataDir(dataDir)
   t.notOk(fs.existsSync(socket), 'the stale socket is removed')
@@ -157,21 +168,17 @@ t.test('exactly one of several concurrent claims gets a data directory, and the 
     for (const attempt of attempts) if (attempt.status === 'rejected') t.match(attempt.reason.message, rejection)
     // An open client connection must not delay the release.
     const socket = controlSocketPath(dataDir)
-    const waiting = net.connect(socket)
-    await new Promise(resolve => waiting.once('connect', resolve))
+    await connectToLocalSocket(socket)
     await held[0]?.release()
     t.notOk(fs.existsSync(socket))
-    const dead = net.createServer().listen(`${socket}.tmp`)
-    await new Promise(resolve => dead.once('listening', resolve))
-    fs.linkSync(`${socket}.tmp`, socket)
-    await new Promise(resolve => dead.close(resolve))
+    await leaveStaleSocket(socket)
   }
 })
 
 t.test('an unusable data directory causes an error with advice', async t => {
   const file = path.join(newDirectory(), 'file')
   fs.writeFileSync(file, '')
-  for (const dataDir of [file, path.join(file, 'below'), '/proc/kabuki']) {
+  for (const dataDir of [file, path.join(file, 'below'), ...(skipUnlessLinux ? [] : ['/proc/kabuki'])]) {
     await t.rejects(
       claimDataDir(dataDir),
       { message: /cannot be used as a data directory \(E[A-Z]+\): choose another with --data-dir/ },
