@@ -33,6 +33,7 @@ import { type ClientIdentity, certifyServer, issueClientCertificate, type Pki, p
 import { type StoredCluster, storeAdvice } from './read-cluster-metadata.js'
 import { releaseLeases } from './release-leases.js'
 import { claimHostResources, type HostResources } from './reserve-directory-addresses-and-ports.js'
+import { SleepDetector } from './sleep-detector.js'
 import { NodeStartThrottle } from './start/node-start-throttle.js'
 import { waitUntilReady } from './start/wait-until-ready.js'
 
@@ -72,6 +73,7 @@ export class Cluster implements ControlledCluster {
   readonly #pki: Pki | undefined
   readonly #signingKeyPem: string
   readonly #stopping: AbortController
+  readonly #sleepDetector: SleepDetector
   readonly #startupOrder: NodeStartThrottle
   readonly #buildTopology: (nodes: NodeChanges) => ClusterTopology
   #changeQueue: Promise<unknown> = Promise.resolve()
@@ -106,6 +108,7 @@ export class Cluster implements ControlledCluster {
     this.#pki = assembly.pki
     this.#signingKeyPem = assembly.signingKeyPem
     this.#stopping = stopping
+    this.#sleepDetector = new SleepDetector(assembly.runtime)
     this.#startupOrder = new NodeStartThrottle(assembly.runtime, assembly.topology)
     stopping.signal.addEventListener('abort', () => void this.stop())
   }
@@ -134,6 +137,10 @@ export class Cluster implements ControlledCluster {
   get history(): RequestHistory {
     if (this.#history === undefined) throw new Error('only a cluster from startCluster keeps a request history')
     return this.#history
+  }
+
+  get clockOffsetMs(): number {
+    return this.#sleepDetector.clockOffsetMs
   }
 
   get isStopping(): boolean {
@@ -300,7 +307,7 @@ export class Cluster implements ControlledCluster {
   saveMetadata(updates: Partial<ClusterFacts> = {}): void {
     const facts = { ...this.#stored.facts, ...updates }
     const clusterMs = this.runtime.clock.nowMs()
-    writeFacts(this.dataDir, { ...facts, clockOffsetMs: clusterMs - Date.now(), clusterMs })
+    writeFacts(this.dataDir, { ...facts, clockOffsetMs: this.clockOffsetMs, clusterMs })
     this.#stored = { ...this.#stored, facts }
   }
 
@@ -322,6 +329,7 @@ export class Cluster implements ControlledCluster {
   async #stop(): Promise<void> {
     this.#faults?.host.stop()
     this.#startupOrder.close()
+    this.#sleepDetector.stop()
     this.followers?.close()
     this.#trySaveMetadata()
     if (isSharedCluster(this.config)) await releaseLeases(this)

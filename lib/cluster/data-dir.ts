@@ -198,10 +198,10 @@ export function writeFacts(dataDir: string, metadata: ClusterFacts): void {
 
 /**
  * Returns the cluster time at which to resume. It keeps the previous offset from the machine's clock, but is never
- * earlier than the last saved time.
+ * earlier than that clock or the last saved time. Earlier releases saved the lag after a sleep as a negative offset.
  */
 export function resumeClusterMs(metadata: ClusterFacts | undefined, realMs: number): number {
-  return metadata === undefined ? realMs : Math.max(realMs + metadata.clockOffsetMs, metadata.clusterMs)
+  return metadata === undefined ? realMs : Math.max(realMs, realMs + metadata.clockOffsetMs, metadata.clusterMs)
 }
 
 /** Deletes the disk of a machine. No actor may be running on that machine. */

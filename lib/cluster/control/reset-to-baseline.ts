@@ -15,6 +15,7 @@ import type { ChangeableCluster } from './start-stop-machines.js'
 import { runningStoreMembers } from './store-members.js'
 
 export interface ResettableCluster extends ChangeableCluster {
+  readonly clockOffsetMs: number
   readonly history: RequestHistory
   followers: ClockFollowers | undefined
   enqueueChange<V>(change: () => Promise<V>): Promise<V>
@@ -32,8 +33,7 @@ export interface ResetBaseline {
   /** The revision at which each key was last restored. */
   readonly restored: Map<string, number>
   readonly nodes: NodeChanges
-  /** How far the cluster's clock was ahead of `performance.now()`. */
-  readonly aheadMs: number
+  readonly clockOffsetMs: number
 }
 
 export interface ResetOptions {
@@ -95,11 +95,9 @@ export async function captureBaseline(cluster: ResettableCluster): Promise<Reset
     values,
     restored: new Map(),
     nodes: cluster.nodeChanges,
-    aheadMs: aheadMsOf(cluster)
+    clockOffsetMs: cluster.clockOffsetMs
   }
 }
-
-const aheadMsOf = ({ runtime }: ResettableCluster): number => runtime.clock.nowMs() - performance.now()
 
 /** Resolves to the revision after which the next test begins. */
 export async function reset(
@@ -110,7 +108,7 @@ export async function reset(
   if (faults) await healAll(cluster)
   if (cluster.nodeChanges !== baseline.nodes)
     await cluster.enqueueChange(async () => (await import('./add-remove-nodes.js')).changeMachines(cluster, baseline.nodes))
-  const skippedMs = aheadMsOf(cluster) - baseline.aheadMs
+  const skippedMs = cluster.clockOffsetMs - baseline.clockOffsetMs
   if (clock && skippedMs > clockSlackMs) {
     await cluster.runtime.setClockBack(skippedMs)
     await cluster.followers?.synchronize()
