@@ -304,6 +304,8 @@ export class FileView extends PathResolver implements IFileSystem {
       await this.cp(from, to, { recursive: true })
       return this.rm(from, { recursive: true })
     }
+    const isDirectory = source.node.kind === 'directory'
+    if (target.node && isDirectory !== (target.node.kind === 'directory')) this.fail(isDirectory ? 'ENOTDIR' : 'EISDIR', operation)
     if (target.node?.kind === 'directory' && target.node.entries.size > 0) this.fail('ENOTEMPTY', operation)
     this.#recordingErrors(() => source.mount.tree.move(old, source.name, parent, target.name))
   }
