@@ -132,3 +132,6 @@ export const kubernetesVersionOption = (): Option =>
       throw new InvalidArgumentError(`${kubernetesVersions.join(', ')} or latest`)
     }
   })
+
+/** Returns whether a subcommand's flags must be defined. That is also the case for `kabuki help sim`, and for completion. */
+export const isInvoked = (command: string): boolean => process.argv.includes(command) || process.argv[2] === 'completion'

@@ -2,12 +2,13 @@
 // The kabuki command. Each subcommand's code is loaded on demand, because loading all of it would slow every command down.
 
 import { readFileSync } from 'node:fs'
-import { Command, Option } from 'commander'
+import { Argument, Command, Option } from 'commander'
 import {
   advanceMsMax,
   dataDirOption,
   durationParser,
   integerParser,
+  isInvoked,
   kubernetesVersionOption,
   outputOption,
   parseFilePath,
@@ -19,9 +20,6 @@ import { addHelpHint, helpLayout } from './format/help.js'
 import { formatUsageError, handleOutputErrors, printError, writeError } from './output.js'
 
 const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as { version: string }
-
-/** Returns whether the subcommand appears anywhere on the command line, so it also matches `kabuki help sim`. */
-const isInvoked = (command: string): boolean => process.argv.includes(command)
 
 const program = new Command('kabuki')
   .description('A whole Kubernetes in one process. Start it, use it with kubectl, and break any component on purpose.')
@@ -194,6 +192,12 @@ program
   .addOption(dataDirOption())
   .addOption(outputOption())
   .action(async (target, options) => (await import('./commands/route.js')).route(target, options))
+
+program
+  .command('completion')
+  .description('print a completion script for your shell: eval "$(kabuki completion bash)"')
+  .addArgument(new Argument('<shell>', 'your shell').choices(['bash', 'zsh', 'fish', 'powershell']))
+  .action(async shell => (await import('./commands/completion/completion.js')).printCompletion(shell, program))
 
 program.helpCommand('help [command]', 'show the help for a command')
 

@@ -39,6 +39,7 @@ const envtestFlags: Readonly<Record<string, Readonly<Record<string, string>>>> =
     '--tls-private-key-file': 'the private key for `--tls-cert-file`; default: `apiserver.key` in `--cert-dir`'
   },
   etcd: {
+    '--unsafe-no-fsync': 'do not wait for the disk; a real power loss can then damage the data',
     '--data-dir': 'where the kube-apiserver stand-in stores its data; default: default.etcd',
     '--listen-client-urls': 'serve `/health` and `/version` at the first of these URLs; default: http://127.0.0.1:2379'
   }
@@ -67,8 +68,7 @@ export async function loadProgram(): Promise<Command> {
     caught = this
     return this
   }
-  // These commands load their flags only if their names are on the command line.
-  process.argv = [...argv, 'chaos', 'run', 'node', 'member', 'image', 'controller', 'sim', 'explore']
+  process.argv = ['node', 'kabuki', 'completion'] // This command needs the flags of all others.
   await import('../../bin/kabuki.js')
   Command.prototype.parseAsync = parseAsync
   process.argv = argv

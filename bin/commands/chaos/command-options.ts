@@ -14,7 +14,7 @@ import {
   readOption,
   targetParametersOf
 } from '../../../lib/faults/index.js'
-import { dataDirOption, durationParser, outputOption } from '../../arguments.js'
+import { dataDirOption, durationParser, isInvoked, outputOption } from '../../arguments.js'
 
 export async function define(chaos: Command): Promise<void> {
   chaos
@@ -25,7 +25,7 @@ export async function define(chaos: Command): Promise<void> {
     .action(async options => (await import('./list.js')).list(options))
   for (const kind of catalogue) defineFault(chaos.command(kind.name).description(kind.summary), kind)
   const run = chaos.command('run').description('inject random faults for a while, then heal them; starts a cluster if none is running')
-  if (process.argv.includes('run')) (await import('./run-command-options.js')).define(run)
+  if (isInvoked('run')) (await import('./run-command-options.js')).define(run)
 }
 
 function defineFault(command: Command, kind: FaultKind): void {
