@@ -11,6 +11,7 @@ import { defaultClusterConfig } from '../../lib/topology/index.js'
 import { effectsTable } from '../faults/effects/record-and-tabulate-outcomes.js'
 import { renderMutationTestsPage } from '../mutation/docs-page.js'
 import { commandsPage } from './generate-command-reference.js'
+import { experimentSchema } from './generate-experiment-schema.js'
 
 const isRecording = process.env.KABUKI_RECORD === '1' || process.argv.includes('--record')
 
@@ -42,6 +43,12 @@ t.test('docs/reference/commands.md matches the command definitions', async t => 
   t.equal(read('docs/reference/commands.md'), page, 'the page is up to date; `npm run docs` regenerates it')
   for (const flag of ['--twice', '--history', '--oidc-ca-file'])
     t.ok(page.includes(`| \`${flag} `), `the lazily loaded or hidden flag ${flag} is documented`)
+})
+
+t.test('docs/reference/experiment.schema.json matches the faults and cluster options', async t => {
+  const file = 'docs/reference/experiment.schema.json'
+  if (process.env.KABUKI_RECORD === '1') writeFileSync(file, experimentSchema())
+  t.equal(read(file), experimentSchema(), 'the schema is up to date; `npm run docs` regenerates it')
 })
 
 t.test('docs/contributing/mutation-tests.md lists the planted bugs', async t => {
@@ -149,7 +156,7 @@ t.test('docs/reference/annotations.md lists exactly the environment variables th
   const inSource = [
     versionVariable,
     ...captures(source, /\b(?:env|environment)\.([A-Z]\w+|npm_\w+)/g),
-    ...captures(source, /\{([^{}]*)\} = \w+\.env(?:ironment)?\b/g).flatMap(names => captures(names, /\b([A-Z][A-Z\d_]+)\b/g))
+    ...captures(source, /\{([^{}]*)\} = (?:\w+\.)?env(?:ironment)?\b/g).flatMap(names => captures(names, /\b([A-Z][A-Z\d_]+)\b/g))
   ]
   /**
    * Variables that the patterns above miss, because they are read indirectly or set for other programs. Each maps to

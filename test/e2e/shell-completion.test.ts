@@ -5,6 +5,7 @@ import { writeFileSync } from 'node:fs'
 import * as path from 'node:path'
 import t from 'tap'
 import { skipUnlessLong } from '../long.js'
+import { skipUnlessUnixShell } from '../prerequisites.js'
 import { command, runNode } from './cli-cluster-harness.js'
 
 const cases = {
@@ -46,7 +47,9 @@ const shells = {
 
 for (const [shell, [program, ...args]] of Object.entries(shells)) {
   const env = { ...process.env, TERM: 'vt100', POWERSHELL_TELEMETRY_OPTOUT: '1', POWERSHELL_UPDATECHECK: 'Off' }
-  const skip = (shell === 'powershell' && skipUnlessLong) || (spawnSync(program, ['--version'], { env }).status !== 0 && `needs ${program}`)
+  const skip =
+    (shell === 'bash' || shell === 'zsh' ? skipUnlessUnixShell : skipUnlessLong) ||
+    (spawnSync(program, ['--version'], { env }).status !== 0 && `needs ${program}`)
   t.test(`${shell} completes commands, flags, values and files`, { skip }, async t => {
     const cwd = t.testdir({ 'dead-node.yaml': '' })
     writeFileSync(path.join(cwd, 'script'), (await runNode([command, 'completion', shell])).stdout)

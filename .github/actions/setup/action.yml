@@ -21,7 +21,7 @@ runs:
         # Ubuntu 24.04 forbids the unprivileged user namespaces that --runtime runc needs.
         sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
         sudo apt-get update
-        sudo apt-get install -y --no-install-recommends uidmap zstd iproute2 nftables slirp4netns prometheus
+        sudo apt-get install -y --no-install-recommends uidmap zstd iproute2 nftables slirp4netns prometheus zsh fish
         npm ci --ignore-scripts
     - if: inputs.upstream == 'true'
       uses: mamba-org/setup-micromamba@v2

@@ -43,6 +43,7 @@ export function readExperiment(file: string, text: string, load: FileLoader): Ex
     })),
     lineOf
   }
+  fields.text('$schema') // Editors read this field of a JSON file.
   fields.endWithChoices()
   const { seed = experiment.cluster?.seed } = experiment
   if (seed !== (experiment.cluster?.seed ?? seed)) fields.fault('seed', 'differs from the seed in `cluster`: remove one')

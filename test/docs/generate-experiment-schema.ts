@@ -1,0 +1,139 @@
+// Generates docs/reference/experiment.schema.json from the tables of faults and cluster options.
+//
+// Only the parser checks targets, ranges of durations and contradictions.
+// It uses draft 7, which the YAML and JSON language servers support.
+
+import { clusterOptions } from '../../lib/chaos/experiment/cluster-options.js'
+import { assertionsMax, probesMax, stepsMax } from '../../lib/chaos/experiment/experiment.js'
+import { percentiles } from '../../lib/chaos/probe/index.js'
+import { camelCase, catalogue, faultOptionsOf, targetParametersOf } from '../../lib/faults/index.js'
+
+const ref = name => ({ $ref: `#/definitions/${name}` })
+const described = (description, schema) => ({ description, ...(schema.$ref ? { allOf: [schema] } : schema) })
+const text = description => ({ description, type: 'string' })
+const integer = (minimum, maximum?) => ({ type: 'integer', minimum, maximum })
+const list = (items, maxItems?) => ({ type: 'array', items, maxItems })
+const object = (properties, required?) => ({ type: 'object', properties, required, additionalProperties: false })
+const oneOrList = schema => ({ anyOf: [schema, list(schema)] })
+const bounds = schema => object({ atLeast: schema, atMost: schema })
+const mapValues = (map, change) => Object.fromEntries(Object.entries(map).map(([key, value]) => [key, change(value, key)]))
+
+const name = text('The name in the report.')
+const namespace = text('Default: default.')
+const within = described('The time limit. Default: 1m.', ref('duration'))
+const valuesByPath = { type: 'object', additionalProperties: { type: ['string', 'number', 'boolean', 'null'] } }
+
+const conditionFields = {
+  get: text('Selects objects as kubectl does: pods, deploy/web.'),
+  parts: text('Selects components by role or address.'),
+  namespace,
+  selector: text('A label selector, such as app=web.'),
+  condition: text('Requires a status condition: Ready, Ready=False.'),
+  healthy: described('Requires the health that `kabuki status` reports.', { type: 'boolean' }),
+  where: described('Requires values at JSONPaths.', valuesByPath),
+  unless: described('Excludes values at JSONPaths.', valuesByPath),
+  count: integer(0),
+  atLeast: integer(0),
+  atMost: integer(0)
+}
+const condition = more => ({ ...object({ ...conditionFields, ...more }), oneOf: [{ required: ['get'] }, { required: ['parts'] }] })
+
+/** The fields of each kind of step. The first one names it. */
+const stepKinds = [
+  { fault: described('Starts a fault without waiting.', ref('fault')) },
+  { wait: described('Waits for a time or a condition.', { anyOf: [ref('duration'), ref('condition')] }), within },
+  { expect: described('Requires a condition to hold now.', ref('condition')), for: ref('duration') },
+  { clock: described("Advances the cluster's clock.", ref('duration')) },
+  { apply: described('Applies files or objects without waiting.', ref('manifests')) },
+  { patch: text('Patches an object, such as deployment/web.'), with: { type: 'object' }, namespace },
+  { delete: text('Deletes an object, such as pod/web-0.'), namespace },
+  { drain: text('Cordons a node and evicts its pods.'), within },
+  { run: text('Runs a shell command with KUBECONFIG set.'), exitCode: integer(0, 255), within },
+  { together: described('Runs steps in parallel.', ref('steps')) },
+  { steps: described('Runs steps in sequence.', ref('steps')) }
+]
+
+const probeFields = {
+  call: described('service/NAME[.NAMESPACE][:PORT][/PATH], pod/NAME[.NAMESPACE], api/read or api/write.', { type: 'string', pattern: '/' }),
+  name,
+  protocol: { enum: ['http', 'tcp'] },
+  status: described('The required status. Default: 2xx.', oneOrList(integer(200, 599))),
+  body: text('Text that the response must contain.'),
+  node: text("The client's node."),
+  command: described('The command to run in the pod.', oneOrList({ type: 'string' })),
+  container: { type: 'string' },
+  every: ref('duration'),
+  timeout: ref('duration'),
+  answered: bounds({ type: 'string', pattern: '^\\d+(\\.\\d+)? ?%$' }),
+  longestOutage: ref('durationBounds'),
+  latency: object(mapValues(percentiles, () => ref('durationBounds')))
+}
+
+function clusterOptionSchema({ type }) {
+  if (typeof type === 'object') return 'min' in type ? integer(type.min, type.max) : { enum: type }
+  const types = { flag: 'boolean', text: 'string', list: 'array', map: 'object', paths: ['string', 'array'], version: ['string', 'number'] }
+  return { type: types[type] ?? type }
+}
+
+function faultOptionSchema(option, isFieldName) {
+  switch (option.type) {
+    case 'flag':
+      return { type: 'boolean' }
+    case 'duration':
+      return isFieldName ? { type: 'number' } : ref('duration')
+    case 'integer':
+    case 'number':
+      return { type: [option.type, 'string'], minimum: option.min, maximum: option.max }
+    case 'share':
+      return { type: ['number', 'string'], exclusiveMinimum: 0, maximum: 1 }
+    case 'choice':
+      return { enum: option.choices }
+    default:
+      return option.type === 'text' ? { type: 'string' } : {}
+  }
+}
+
+function faultSchema(kind) {
+  const parameters = targetParametersOf(kind)
+  const options = Object.entries(faultOptionsOf(kind)).flatMap(([field, option]) => [
+    [field, faultOptionSchema(option, true)],
+    [camelCase(option.flag), described(option.help, faultOptionSchema(option, false))]
+  ])
+  const targets = described(parameters[0].help, list({ type: 'string' }, parameters.length))
+  const fields = { action: described(kind.summary, { const: kind.name }), targets, id: { type: 'string' }, ...Object.fromEntries(options) }
+  return object(fields, parameters[0].isRequired ? ['action', 'targets'] : ['action'])
+}
+
+const definitions = {
+  duration: { type: ['string', 'number'], pattern: '^[-+]?(0|([\\d.]+(ns|[uµμ]s|ms|[smhd]))+)$', minimum: 0, maximum: 0 },
+  durationBounds: bounds(ref('duration')),
+  manifests: oneOrList({ type: ['string', 'object'] }),
+  condition: condition({}),
+  steps: { ...list(ref('step'), stepsMax), minItems: 1 },
+  step: { anyOf: stepKinds.map(fields => object({ ...fields, name }, Object.keys(fields).slice(0, 'with' in fields ? 2 : 1))) },
+  fault: { anyOf: catalogue.map(kind => ref(`fault-${kind.name}`)) },
+  ...Object.fromEntries(catalogue.map(kind => [`fault-${kind.name}`, faultSchema(kind)]))
+}
+
+const fileFields = {
+  $schema: { type: 'string' },
+  question: text('The heading of the report.'),
+  answer: text('The text that follows a pass.'),
+  seed: integer(0, 2 ** 32 - 1),
+  cluster: described('Options of startCluster.', object({ ...mapValues(clusterOptions, clusterOptionSchema), nodeGrace: ref('duration') })),
+  manifests: described('Inline objects, or paths relative to this file.', ref('manifests')),
+  probes: described('Calls that repeat during the run.', list(object(probeFields, ['call']), probesMax)),
+  always: described('Conditions that must hold from the first step to the end.', list(condition({ name }), assertionsMax)),
+  steps: ref('steps'),
+  eventually: described('Conditions that must hold after healing.', list(condition({ name, within }), assertionsMax))
+}
+
+/** Writes each property and definition on one line, which keeps the file small and its diffs local. */
+function format(value, indent = '') {
+  if (indent.length === 4 || typeof value !== 'object' || Array.isArray(value)) return JSON.stringify(value)
+  const lines = Object.entries(value).map(([key, inner]) => `${indent}  "${key}": ${format(inner, `${indent}  `)}`)
+  return `{\n${lines.join(',\n')}\n${indent}}`
+}
+
+export const experimentSchema = (): string =>
+  `${format({ $schema: 'http://json-schema.org/draft-07/schema#', title: 'kabuki experiment', ...object(fileFields, ['steps']), definitions })}\n`
