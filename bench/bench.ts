@@ -15,6 +15,7 @@ const scenarios: Readonly<Record<string, () => Promise<Scenario>>> = {
   envtest: async () => (await import('./envtest.js')).envtest,
   containers: async () => (await import('./runc-versus-containerd.js')).containers,
   'slow-link': async () => (await import('./slow-link.js')).slowLink,
+  'slow-syncs': async () => (await import('./slow-syncs.js')).slowSyncs,
   rollout: async () => (await import('./rollout.js')).rollout,
   decisions: async () => (await import('./scheduler-decisions.js')).decisions,
   binding: async () => (await import('./pod-binding-rate.js')).binding,
