@@ -26,7 +26,9 @@ export function handleOutputErrors(): void {
 
 /** Adds `npx` to suggested commands if `npx` or `npm start` started kabuki, because it is then not on the PATH. */
 export const withNpxPrefix = (text: string): string =>
-  /^kabuki\b|kabuki\.js up/.test(process.env.npm_lifecycle_script ?? '') ? text.replace(/(`|^ +)kabuki (?=[a-z])/gm, '$1npx kabuki ') : text
+  /^"?kabuki\b|(kabuki|launcher)\.js up/.test(process.env.npm_lifecycle_script ?? '')
+    ? text.replace(/(`|^ +)kabuki (?=[a-z])/gm, '$1npx kabuki ')
+    : text
 
 /** Text stays unwrapped in a pipe, so that it can be searched. */
 export const wrapOnTerminal = (text: string, { isTTY, columns }: NodeJS.WriteStream = process.stdout): string =>

@@ -3,6 +3,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ControllerManagerProtocol, SupervisorProtocol } from '../../../actors/catalog.js'
+import { formatImage, parseImage } from '../../containers/registry/index.js'
 import {
   type ComponentInfo,
   type FaultTopology,
@@ -21,7 +22,7 @@ import { hasSignals } from '../../runtime/platform/index.js'
 import type { ActorPlacement } from '../../runtime/threads/index.js'
 import { clusterSupervisor, rootSupervisor } from '../../topology/index.js'
 import type { ClusterInfo } from '../read-only-cluster-views.js'
-import { withAddedImages } from '../saved-host-program-images.js'
+import { readAddedImages, withAddedImages } from '../saved-host-program-images.js'
 import { ExternalNodes, type Node } from './external-nodes.js'
 import { bypassesOf } from './pod-traffic-faults.js'
 
@@ -73,9 +74,7 @@ export class TopologyDiscovery {
       ...bypassesOf(this.#cluster),
       runtimes: runtimesOf(this.#cluster),
       ...(!hasSignals && { unpausable: ['program' as const] }),
-      ...(typeof pods === 'string'
-        ? { pods: [], podsProblem: pods }
-        : { pods: (await podInfosOf(pods, this.#cluster)).map(markIfExternal) })
+      ...(typeof pods === 'string' ? { pods: [], podsProblem: pods } : { pods: podInfosOf(pods, this.#cluster).map(markIfExternal) })
     }
     if (wanted.zones !== true && wanted.names?.some(name => isUnknownName(name, localTopology)) !== true) return localTopology
     const listed = wanted.zones === true ? nodes : await this.#list('nodes')
@@ -186,13 +185,16 @@ export class TopologyDiscovery {
   }
 }
 
-async function podInfosOf(pods: readonly unknown[], { config, dataDir }: ClusterInfo): Promise<PodInfo[]> {
+function podInfosOf(pods: readonly unknown[], { dataDir }: ClusterInfo): PodInfo[] {
   if (hasSignals) return pods.map(podInfoOf)
-  const { findModule } = await import('../../containers/images/index.js')
-  const { images } = withAddedImages(config, dataDir)
+  const added = readAddedImages(dataDir)
+  const isProgram = (image = ''): boolean => {
+    const reference = parseImage(image)
+    return reference !== undefined && Object.hasOwn(added, formatImage({ ...reference, digest: '' }))
+  }
   return pods.map(pod => {
     const { containers, initContainers = [] } = (pod as Pod).spec
-    const programs = [...initContainers, ...containers].filter(({ image = '' }) => findModule(image, images)?.program !== undefined)
+    const programs = [...initContainers, ...containers].filter(({ image }) => isProgram(image))
     return { ...podInfoOf(pod), unpausable: programs.map(({ name }) => name) }
   })
 }

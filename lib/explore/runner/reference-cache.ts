@@ -34,7 +34,7 @@ export class ReferenceCache {
    * each file that one of `args` names, directly or as `--flag=FILE`.
    */
   constructor(folder: string, input: unknown, args: readonly string[]) {
-    const variables = Object.entries(process.env).filter(([name]) => name === 'PATH' || name.startsWith('KABUKI_'))
+    const variables = Object.entries(process.env).filter(([name]) => name.toUpperCase() === 'PATH' || name.startsWith('KABUKI_'))
     const hash = createHash('sha256').update(JSON.stringify([process.version, process.cwd(), variables.sort(), input], jsonReplacer))
     // The key also covers kabuki's own code. The build names its chunks after their contents, so it is enough to hash
     // their names and the entry points.

@@ -24,7 +24,7 @@ export function compile(file: string): string {
   const paths = [entryPath]
   let text = 'export const files = ['
   for (const source of paths) {
-    const name = path.relative('', source)
+    const name = path.relative('', source).replaceAll(path.sep, '/')
     try {
       const translated = translate(readSource(source), path.extname(source).toLowerCase())
       const imports = resolveImports(source, translated, paths)
