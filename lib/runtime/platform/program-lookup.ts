@@ -67,5 +67,5 @@ export function commandLineOf([file = '', ...args]: readonly string[], platform 
 function quoteBatchArg(arg: string): string {
   if (/^[\w@+:./\\-]+$/.test(arg)) return arg
   const escaped = arg.replace(/\\+(?="|$)/g, '$&$&').replaceAll('"', '""')
-  return `"${escaped.replaceAll('%', '%%cd:~0,0%')}"`
+  return `"${escaped.replaceAll('%', '%%cd:~,%')}"`
 }

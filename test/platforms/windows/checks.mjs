@@ -45,13 +45,14 @@ async function udpReplySource() {
 }
 
 fs.mkdirSync('target')
-fs.writeFileSync('percent.cmd', '@echo %1')
+fs.writeFileSync('percent.cmd', '@echo %*')
 const wineFaults = {
   junctions: !(await succeeds(() => fs.symlinkSync(path.resolve('target'), 'junction', 'junction'))) && 'Wine cannot create a junction',
   accessLists: run('icacls', ['.']).stdout === '' && "Wine's icacls does nothing",
   udp: (await udpReplySource()) !== '127.0.0.2' && 'Wine sends UDP replies from the wrong address',
   percent:
-    run('percent.cmd "%%cd:~0,0%"', [], { shell: true }).stdout.trim() !== '"%"' && "Wine's cmd.exe expands percent signs differently"
+    run('percent.cmd %TEXT%', [], { shell: true, env: { TEXT: '%PATH%' } }).stdout.trim() !== '%PATH%' &&
+    "Wine's cmd.exe expands variables twice"
 }
 
 const files = {

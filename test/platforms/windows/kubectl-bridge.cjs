@@ -6,8 +6,7 @@ const http = require('node:http')
 const { json } = require('node:stream/consumers')
 
 const address = { host: '127.0.0.1', port: 999 }
-const toLinuxPath = file =>
-  file.replace(/^\w:/, drive => `${process.env.WINEPREFIX}/dosdevices/${drive.toLowerCase()}`).replaceAll('\\', '/')
+const toLinuxPath = file => file.replace(/^Z:/i, '').replace(/^C:/i, `${process.env.WINEPREFIX}/drive_c`).replaceAll('\\', '/')
 
 async function serve(request, response) {
   const { args, cwd, kubeconfig } = await json(request)

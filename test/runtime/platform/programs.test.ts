@@ -24,7 +24,7 @@ t.test('the arguments of a batch file cannot run commands or read variables', as
     ['a&b', '"a&b"'],
     ['"&b', '"""&b"'],
     ['a b\\', '"a b\\\\"'],
-    ['%A%', '"%%cd:~0,0%A%%cd:~0,0%"']
+    ['%A%', '"%%cd:~,%A%%cd:~,%"']
   ])
     t.equal(commandLineOf(['C:\\x.CMD', arg], 'win32').args.at(-1), `"C:\\x.CMD ${quoted}"`)
   t.throws(() => commandLineOf(['x.bat', 'a\nb'], 'win32'), /line breaks/)
