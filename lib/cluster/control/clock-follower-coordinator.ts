@@ -6,12 +6,11 @@
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RecordedRequest } from '../../kubernetes/apiserver/index.js'
-import { type CloseLocalSocket, fitsSocketPath, hasUnixSockets, listenOnLocalSocket } from '../../runtime/platform/index.js'
+import { type CloseLocalSocket, fitsSocketPath, hasUnixSockets, isRunnable, listenOnLocalSocket } from '../../runtime/platform/index.js'
 import { confirmActivity, flushSocketReads } from '../../runtime/threads/index.js'
 import type { ClusterActors } from '../read-only-cluster-views.js'
 import { chooseStepMs } from './clock-step-size.js'
 import { ClockFollower, type FollowingProgram } from './connect-program-to-clock.js'
-import { isRunnable } from './detect-busy-processes.js'
 import type { RequestHistory } from './request-history.js'
 
 interface FollowedCluster extends ClusterActors {

@@ -14,10 +14,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RecordedRequest, ServerProtocol } from '../../kubernetes/apiserver/index.js'
 import type { Activity, BriefWait, Ref } from '../../runtime/actor/index.js'
+import { busyDetectionWarning, isProgramBusy } from '../../runtime/platform/index.js'
 import { confirmActivity, sampleActivity } from '../../runtime/threads/index.js'
 import type { ClusterInfo } from '../read-only-cluster-views.js'
 import type { ClockFollowers } from './clock-follower-coordinator.js'
-import { ProcessGroups } from './detect-busy-processes.js'
 import type { RequestHistory } from './request-history.js'
 
 export interface SettleParams {
@@ -83,7 +83,6 @@ export function settle(cluster: SettlingCluster, params: SettleParams): Promise<
 /** The state persists between calls, so that many short calls behave like one long call. */
 class Settler {
   readonly #cluster: SettlingCluster
-  readonly #groups = new ProcessGroups()
   /** The calls that are waiting out a quiet period. */
   readonly #sleepers = new Set<() => void>()
   #lastRequestMs = 0
@@ -169,7 +168,7 @@ class Settler {
    */
   async #checkActivity(programs: SettleParams['programs'], isExact: boolean, isAtEnd: boolean): Promise<ActivityCheck> {
     const { runtime, history } = this.#cluster
-    const running = programs.find(({ pid }) => this.#groups.isRunnable(pid))
+    const running = await findBusyProgram(programs)
     if (running !== undefined) return this.#recordActivity(`${running.user} is running`)
     const starting = this.#realNodes().find(node => Number(runtime.facts.of(`${node}/runc`)?.working) > 0)
     if (starting !== undefined) return this.#recordActivity(`${starting} pulls images, or starts or stops containers`)
@@ -240,6 +239,17 @@ class Settler {
     await sleep(pollMs)
     return undefined
   }
+}
+
+let hasWarned = false
+
+async function findBusyProgram(programs: SettleParams['programs']): Promise<SettleParams['programs'][number] | undefined> {
+  const states = await Promise.all(programs.map(({ pid }) => isProgramBusy(pid)))
+  if (states.includes(undefined) && !hasWarned) {
+    hasWarned = true
+    process.emitWarning(busyDetectionWarning())
+  }
+  return programs[states.indexOf(true)]
 }
 
 /** A store member's `wake` timer sends Raft heartbeats forever, so it does not count as work. */

@@ -33,6 +33,8 @@ export class ClusterPool {
    * slowly, so it only pays off during such long waits.
    */
   spare: number
+  /** Whether two copies of the operator are known to conflict. */
+  isSerial = false
   notice: (text: string) => void = () => undefined
   #options: SearchOptions
   readonly #queues: Record<JobPriority, Job[]> = { first: [], 'in-turn': [], last: [] }
@@ -61,6 +63,13 @@ export class ClusterPool {
       this.#queues[priority].push({ spec, signal, failures: 0, resolve, reject })
       this.#startNextJob()
     })
+  }
+
+  runSerially(reason: string): void {
+    this.isSerial = true
+    this.size = 1
+    this.spare = 0
+    this.notice(`${reason}, so runs cannot overlap. Use {port} in its command to go faster.`)
   }
 
   /** Call this only after all runs have finished or been aborted. */

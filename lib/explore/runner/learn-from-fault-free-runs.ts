@@ -34,6 +34,8 @@ export interface LateWrite {
   readonly silenceMs: number
 }
 
+/** The last alternative is the message of Windows. */
+const portInUse = /address already in use|EADDRINUSE|only one usage of each socket address/i
 const firstRuns = 4
 const runsMax = 9
 /** How long each step is watched for late writes when the runs disagree. */
@@ -107,6 +109,12 @@ export async function learnFromRuns(
   }
   const runMore = (count: number): Promise<unknown> => Promise.all(Array.from({ length: count }, runOne))
   await runMore(firstRuns)
+  // The probe misses some fixed ports, such as UDP ports and those that the operator opens late.
+  if (pool.size > 1 && results.some(({ run }) => run.exits.length > 0 && portInUse.test(run.log))) {
+    pool.runSerially('The operator needs a fixed port')
+    results.length = 0
+    await runMore(firstRuns)
+  }
   for (;;) {
     const failures = results.flatMap(result => failureOf(result) ?? [])
     if (2 * failures.length > results.length) throw failures[0]
@@ -202,7 +210,7 @@ const connectAdvice =
 const crdAdvice = 'Pass the CustomResourceDefinitions with --crds, and make sure that they serve that version.'
 
 function exitAdvice({ log }: RecordedRun, operatorRequests: RunResult['operatorRequests']): string {
-  if (/address already in use|EADDRINUSE/i.test(log)) return 'Use {port} for each port that it listens on, or pass --jobs 1.'
+  if (portInUse.test(log)) return 'Use {port} for each port that it listens on, or stop the program that has the port.'
   if (/no matches for kind|could not find the requested resource|failed to get restmapping|404/i.test(log)) return crdAdvice
   if (/leader election namespace|in-cluster/i.test(log)) return `${connectAdvice} If it uses leader election, set the namespace for it.`
   return (

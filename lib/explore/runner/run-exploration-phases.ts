@@ -5,6 +5,7 @@
 
 import { setMaxListeners } from 'node:events'
 import { availableParallelism, freemem } from 'node:os'
+import { busyDetectionWarning, isProgramBusy } from '../../runtime/platform/index.js'
 import { canIsolate } from '../../testing/index.js'
 import { cacheReference, searchWithCachedReference } from './cached-reference-search.js'
 import { ClusterPool } from './cluster-pool.js'
@@ -43,6 +44,7 @@ export async function runExploration(input: SearchOptions): Promise<Exploration>
   pool.notice = notice
   const overload = detectOverload()
   if (overload !== undefined) notice(`${overload} This run will be slow.`)
+  if ((await isProgramBusy(process.pid)) === undefined) notice(busyDetectionWarning())
   const explorer = new Explorer({ pool, options, signal, patienceMs, notice, deadlineMs: startedMs + forMs })
   let ended: Exploration['ended'] = 'done'
   try {
@@ -92,18 +94,13 @@ class Explorer {
     this.search = undefined
     options.onProgress?.({ type: 'learning', runs: 0 })
     const { fixedPorts, silenceMs } = await probeOperator(pool, options, patienceMs, signal)
-    if (fixedPorts.length > 0) {
-      pool.size = 1
-      pool.spare = 0
-      this.#context.notice(
-        `The operator listens on port ${fixedPorts.join(' and ')}, so runs cannot overlap. Use {port} in its command to go faster.`
-      )
-    }
+    if (fixedPorts.length > 0) pool.runSerially(`The operator listens on port ${fixedPorts.join(' and ')}`)
     let quietMs = Math.max(Math.min(firstQuietMs, patienceMs), silenceMs > timerMarginMs ? silenceMs + timerMarginMs : 0)
     for (let count = 1; ; count++) {
       const [learned] = await Promise.all([learnFromRuns(pool, options, quietMs, signal), this.#planFields()])
-      if ('reference' in learned) cacheReference(this.#context, learned, fixedPorts)
-      const lateWrite = 'reference' in learned ? await this.#search(learned, fixedPorts.length > 0, count < learningRoundsMax) : learned
+      // The cache only knows from the ports that runs cannot overlap.
+      if ('reference' in learned && (!pool.isSerial || fixedPorts.length > 0)) cacheReference(this.#context, learned, fixedPorts)
+      const lateWrite = 'reference' in learned ? await this.#search(learned, pool.isSerial, count < learningRoundsMax) : learned
       if (lateWrite === undefined) return
       this.search = undefined
       quietMs = Math.max(quietMs, lateWrite.silenceMs) + timerMarginMs

@@ -1,10 +1,13 @@
 // Hides the differences between Linux, macOS and Windows. No other code tests `process.platform`.
 
+export { busyDetectionWarning, isProgramBusy } from './busy-processes.js'
 export { cacheFolder, homeFolder } from './cache-folder.js'
 export { type DiskEntry, DiskNames, type FileNameRules, fileNameRulesOf, isAllowedFileName } from './file-names.js'
 export { fileKeyOf, isOwnFile, unixModeOf } from './file-stats.js'
 export { needsSync, skipSyncsIn, syncPath, syncPathBlocking } from './file-syncs.js'
 export { canCreateSymlinks, createLink } from './links.js'
+export { isRunnable } from './linux-thread-states.js'
+export { ephemeralPortFirst, listeningPortsOf } from './listening-ports.js'
 export {
   type CloseLocalSocket,
   connectToLocalSocket,
@@ -16,6 +19,7 @@ export {
 } from './local-sockets.js'
 export { browserCommand, openBrowser } from './open-browser.js'
 export { hasLinuxKernel } from './operating-system.js'
+export { wouldShadowListener } from './port-shadowing.js'
 export { hasFileModes, makePrivateTempFolder, needsAccessList, restrictToOwner } from './private-files.js'
 export { createProcessGuard, type ProcessExit, type ProcessGuard, type ProcessTree, type TreeOptions } from './process-trees.js'
 export { baseVariables, isWindowsSystemVariable, programEnvironment } from './program-environment.js'

@@ -12,6 +12,9 @@ import {
   baseVariables,
   commandLineOf,
   createProcessGuard,
+  ephemeralPortFirst,
+  hasLinuxKernel,
+  listeningPortsOf,
   makePrivateTempFolder,
   type ProcessExit,
   type ProcessGuard,
@@ -19,7 +22,6 @@ import {
 } from '../../runtime/platform/index.js'
 import type { BoundRole } from './apply-installation.js'
 import { hostNetwork, type ProgramNetwork, podMountPrefix, restoreEnvArgs } from './linux-namespaces.js'
-import { ephemeralPortFirst, listeningPortsOf } from './listening-ports.js'
 import { type ClockHost, ProgramClock } from './program-clock.js'
 import { checkOptions, type OptionTypes } from './validate-options.js'
 import { type WebhookBackend, type WebhookRelay, webhookPortDefault } from './webhook-relay.js'
@@ -215,7 +217,7 @@ export class Program {
     return Program.of(options.command === undefined ? template : { ...template, words: template.wordsOf(options.command) }, options)
   }
 
-  /** Returns the host ports that the program listens on and that a second copy could not use. Works only on Linux. */
+  /** Returns the host ports that the program listens on and that a second copy could not use. */
   fixedPorts(): readonly number[] {
     if (this.pid === undefined || this.#network !== hostNetwork) return []
     return listeningPortsOf(this.pid).filter(port => port < ephemeralPortFirst && !this.ports.includes(port))
@@ -326,8 +328,11 @@ export class Program {
 
   readonly #backend: WebhookBackend = {
     state: () => (this.#process === undefined || this.#killed === this.#process ? undefined : this.#isPaused ? 'paused' : 'running'),
-    ports: () =>
-      process.platform !== 'linux' ? [...this.ports, webhookPortDefault] : this.pid === undefined ? [] : listeningPortsOf(this.pid),
+    ports: () => {
+      const found = this.pid === undefined ? [] : listeningPortsOf(this.pid)
+      // Only Linux is sure to list all of them.
+      return hasLinuxKernel ? found : [...new Set([...found, ...this.ports, webhookPortDefault])]
+    },
     connect: port => this.#network.connect(port),
     note: line => this.#write(`kabuki: ${line}\n`)
   }

@@ -1,5 +1,4 @@
-// Checks whether any thread of a process group is runnable: on a busy machine, a silent program may just be waiting for a CPU. This works
-// only on Linux. Elsewhere no group is ever reported as runnable.
+// Checks whether any thread of a process group is runnable, by reading Linux's /proc.
 
 import { readdirSync, readFileSync } from 'node:fs'
 
