@@ -62,6 +62,7 @@ export interface FabricArgs {
 interface FabricState {
   args: FabricArgs
   readonly nodes: FabricNodes
+  readonly facts: FabricFacts
   readonly reports: ProxyReports
   readonly listeners: ListenerReconciler
   readonly serviceRouter: ServiceRouter
@@ -84,7 +85,7 @@ export const fabric: Actor<FabricProtocol, FabricArgs, FabricState, 'retry'> = {
       onReconciled: () => facts.publish()
     })
     const serviceRouter = new ServiceRouter({ ctx, nodes, reports, listeners, dnsRoutes })
-    const state: FabricState = { args, nodes, reports, listeners, serviceRouter, apiBalancer: new ApiBalancer(ctx) }
+    const state: FabricState = { args, nodes, facts, reports, listeners, serviceRouter, apiBalancer: new ApiBalancer(ctx) }
     reports.setNodes(args.nodes)
     if (args.api !== undefined || args.page !== undefined) listeners.startReconcile()
     if (args.exposed !== undefined) ctx.run(exposeRange(ctx, args.exposed, exposure => facts.setExposure(exposure)))
@@ -114,8 +115,9 @@ export const fabric: Actor<FabricProtocol, FabricArgs, FabricState, 'retry'> = {
       if (!reply.ok) ctx.log('network policies are not in force', { detail: reply.error.detail })
       return reply.ok ? undefined : reject(reply.error.code, reply.error.detail)
     },
-    *route(ctx, _state, table) {
+    *route(ctx, { facts }, table) {
       const reply = yield* ask(ctx.port(routerPort), portTimeoutMs, 'route', table)
+      if (reply.ok) facts.setIngressMoves(table.address, reply.value.moved)
       return reply.ok ? reply.value : reject(reply.error.code, reply.error.detail)
     }
   },

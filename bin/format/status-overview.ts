@@ -44,7 +44,7 @@ export function renderOverview(status: ClusterStatusReport, width = 80, dataDir 
     ['kubeconfig', [kubeconfig]],
     ['cluster time', [timeScale === 1 ? clusterTime : `${clusterTime}, at ${timeScale} times real time`]],
     ['dns', status.actors.filter(({ actor }) => actor === 'dns').flatMap(formatDnsState)],
-    ['moved ports', [...firstLines(remappedPorts(status), remappedPortsMax)]],
+    ['moved ports', remappedPorts(status)],
     ['leaders', Object.entries(leaders).map(([component, address]) => `${component} ${machineOf(address)}`)]
   ]
   return [
@@ -69,10 +69,15 @@ const formatDnsState = ({ state, onDemand, restarts }: ActorLine): string[] =>
     ? ['starts on first use']
     : [state === 'held' ? 'held down' : state, ...(restarts === 0 ? [] : [`restarted ${formatTimes(restarts)}`])]
 
-/** Returns the host ports that programs on this machine must use instead of pod and service ports. */
-const remappedPorts = ({ actors }: ClusterStatus): string[] => [
-  ...new Set(actors.flatMap(({ moved }) => (typeof moved === 'string' && moved !== '' ? moved.split(', ') : [])))
-]
+/**
+ * Returns the host ports that programs on this machine must use instead of pod and service ports. Those of the Ingress
+ * and of load balancers come first, and are not cut off.
+ */
+function remappedPorts({ actors }: ClusterStatus): readonly string[] {
+  const fabric = actors.filter(({ hostFacingMoves }) => hostFacingMoves !== undefined)
+  const moves = [...fabric, ...actors].flatMap(({ moved }) => (typeof moved === 'string' && moved !== '' ? moved.split(', ') : []))
+  return firstLines([...new Set(moves)], Math.max(remappedPortsMax, Number(fabric[0]?.hostFacingMoves ?? 0)))
+}
 
 const nameIn = (address: string): string => address.slice(address.indexOf('/') + 1)
 

@@ -145,8 +145,9 @@ export async function assembleCluster(
 /** Notifies the user if the host could not provide the requested port or a range of loopback addresses. */
 function reportAddressFallbacks({ port, addresses }: HostResources, options: ClusterOptions, progress: (line: string) => void): void {
   if (port !== (options.port ?? portDefault)) progress(`port ${options.port ?? portDefault} is taken: the API is on ${port}`)
-  if (addresses.loopback === 'one')
-    progress('this system has no loopback address but 127.0.0.1: NodePorts listen there, and events show where pods and services are')
+  if (addresses.loopback === 'many') return
+  progress('note: on this system, the host cannot reach the addresses that kubectl shows')
+  progress('note: use 127.0.0.1 with a NodePort, or a moved port from `kabuki status`')
 }
 
 function environmentOf(
@@ -159,7 +160,6 @@ function environmentOf(
   return {
     podOctet: addresses.podOctet,
     serviceOctet: addresses.serviceOctet,
-    manyLoopbacks: addresses.loopback === 'many',
     hasThreads: true as const,
     hasOneClock: true,
     ...(options.apiHost === undefined ? {} : { apiHost: options.apiHost }),

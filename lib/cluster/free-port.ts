@@ -4,6 +4,7 @@
 // restarts. Port N is reserved by a socket on port N of a dedicated address, which also keeps away programs that listen on all addresses.
 
 import { type ClaimedPort, holdUdpPort } from '../io/network/index.js'
+import { wouldShadowListener } from '../runtime/platform/index.js'
 import { type Listen, listenExclusively, type Release } from './socket-lock.js'
 
 export type { ClaimedPort }
@@ -45,7 +46,8 @@ export async function claimPort(port: number, listen: Listen = listenExclusively
   return undefined
 }
 
-export const canListen = (host: string, port: number, isAdvertised = false): Promise<boolean> =>
+export const canListen = async (host: string, port: number, isAdvertised = false): Promise<boolean> =>
+  !(await wouldShadowListener(host, port)) &&
   listenExclusively(host, port, isAdvertised).then(
     release => release().then(() => true),
     () => false

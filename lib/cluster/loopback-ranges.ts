@@ -5,11 +5,11 @@
 // `changed`.
 //
 // On a system with only 127.0.0.1 (macOS), `loopback` is 'one', and pod and Service addresses are aliases for ports
-// (see `address-table.ts`).
+// (see `address-table.ts`). A claim is then a UDP port, so that the members of one cluster still get different addresses.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { octetFirst, octetLast } from '../io/network/index.js'
+import { holdUdpPort, octetFirst, octetLast } from '../io/network/index.js'
 import { nodeAddressIn } from '../kubernetes/network/index.js'
 import { replaceFile } from '../runtime/platform/index.js'
 import { type Listen, listenExclusively } from './socket-lock.js'
@@ -39,14 +39,12 @@ const claimHost = '255.254'
 export async function claimAddresses({ dataDir, startAt, tryListen = listenExclusively }: ClaimOptions): Promise<ClaimedAddresses> {
   const file = path.join(dataDir, fileName)
   const previous = readClaim(file)
-  if (!(await hasFullLoopbackRange(tryListen))) {
-    const octets = previous ?? { podOctet: octetFirst, serviceOctet: octetFirst + 1 }
-    return { loopback: 'one', ...octets, changed: false, release: async () => undefined }
-  }
+  const loopback = (await hasFullLoopbackRange(tryListen)) ? 'many' : 'one'
   const held = new Map<number, () => Promise<void>>()
   const claim = async (octet: number): Promise<boolean> => {
     if (held.has(octet)) return false
-    const stop = await tryListen(`127.${octet}.${claimHost}`, claimPort).catch(() => undefined)
+    const lock = loopback === 'many' ? tryListen(`127.${octet}.${claimHost}`, claimPort) : holdUdpPort(claimPort + octet)
+    const stop = await lock.catch(() => undefined)
     if (stop !== undefined) held.set(octet, stop)
     return stop !== undefined
   }
@@ -68,7 +66,7 @@ export async function claimAddresses({ dataDir, startAt, tryListen = listenExclu
   const serviceOctet = await next(previous?.serviceOctet)
   const changed = previous !== undefined && (previous.podOctet !== podOctet || previous.serviceOctet !== serviceOctet)
   writeClaim(file, { podOctet, serviceOctet })
-  return { loopback: 'many', podOctet, serviceOctet, changed, release }
+  return { loopback, podOctet, serviceOctet, changed, release }
 }
 
 export const nodeAddress = ({ podOctet }: { readonly podOctet: number }, node: number): string => nodeAddressIn(`127.${podOctet}.${node}`)

@@ -4,7 +4,7 @@
 import { createHash } from 'node:crypto'
 import * as net from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { hasOwnNetwork, listenOnHost } from '../io/network/index.js'
+import { hasOwnNetwork, holdUdpPort, listenOnHost } from '../io/network/index.js'
 
 export type Release = () => Promise<void>
 /** Listens exclusively on an address and port. Rejects with the system's error, which is EADDRINUSE if the port is taken. */
@@ -37,14 +37,15 @@ const portFirst = 1024
 export async function withProcessLock<V>(name: string, work: () => Promise<V>): Promise<V> {
   const digest = createHash('sha256').update(name).digest()
   let port = portFirst + (digest.readUInt16BE(0) % (65_536 - portFirst))
-  let address = `127.252.${digest[2]}.${(digest[3] as number) % 255}`
+  const address = `127.252.${digest[2]}.${(digest[3] as number) % 255}`
+  let lock = (): Promise<Release> => listenExclusively(address, port)
   let release: Release | undefined
   for (const untilMs = performance.now() + lockTimeoutMs; release === undefined && performance.now() < untilMs; ) {
     try {
-      release = await listenExclusively(address, port)
+      release = await lock()
     } catch (error) {
-      // macOS has only 127.0.0.1.
-      if ((error as NodeJS.ErrnoException).code === 'EADDRNOTAVAIL') address = '127.0.0.1'
+      // macOS has only 127.0.0.1, where a TCP listener could take another program's clients.
+      if ((error as NodeJS.ErrnoException).code === 'EADDRNOTAVAIL') lock = () => holdUdpPort(port)
       // Windows reserves ranges of ports, for example for Hyper-V.
       else if ((error as NodeJS.ErrnoException).code === 'EACCES') port = portFirst + ((port + 1) % (65_536 - portFirst))
       else await sleep(retryMs)

@@ -17,7 +17,6 @@ export interface ClusterEnvironment extends AddressConfig {
    * the `runc` runtime.
    */
   readonly runc?: { readonly version: string; readonly architecture: string; readonly kernelVersion: string }
-  readonly manyLoopbacks: boolean
   /** Whether all machines share one clock, as they do in one process. The store's leader can then serve reads from its lease. */
   readonly hasOneClock?: boolean
   /** Distinguishes this process from any other that could run at the same time, even from a copy of its data. */
@@ -53,7 +52,6 @@ export const simulatedEnvironment: ClusterEnvironment = {
   clusterId: 'simulated',
   podOctet: 10,
   serviceOctet: 96,
-  manyLoopbacks: true,
   apiPort: 6443,
   tls: { certPem: '', keyPem: '', clientCaPem: '' },
   authority: { certPem: '', keyPem: '' }

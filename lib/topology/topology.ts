@@ -344,7 +344,7 @@ function kubeProxyArgs(config: ClusterConfig, environment: ClusterEnvironment, i
   const ownAddress = nodeIp(config, environment, index)
   return {
     node: workerMachineName(index, environment.member),
-    nodeAddresses: environment.manyLoopbacks ? ['127.0.0.1', ownAddress] : ['127.0.0.1'],
+    nodeAddresses: ['127.0.0.1', ownAddress],
     apiservers: apiserversOf(config, environment),
     fabric: refTo('root/fabric'),
     address: ownAddress,

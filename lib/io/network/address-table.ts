@@ -15,8 +15,10 @@
 // the cluster's. Otherwise, on Linux, a host program that listens on all addresses would receive the connections for a
 // pod that is not listening.
 
+import type { Socket } from 'node:net'
 import { formatIp, type Ip, type IpRange, ipAt, isInRange, isIpv4, parseIp, parseIpRange } from '../../runtime/std/index.js'
 import type { AddressRangeSpec, Listener, SocketAddress, Transport } from '../sockets/index.js'
+import { LoopbackPortOwners, portOwnerWords } from './loopback-port-owners.js'
 import { Handshakes, handshakeWords } from './transparent-proxy-handshakes.js'
 
 const listenersMax = 16_384 // `homeSlotOf` relies on this being 2^14.
@@ -41,7 +43,8 @@ const remoteClientsOffset = remoteRangeOffset + 1
 const remoteClientsMax = 16_384 // This must equal `listenersMax`, because both tables use `homeSlotOf`.
 const remoteProbesMax = 16
 const handshakesOffset = remoteClientsOffset + remoteClientsMax
-export const addressTableBytes = (handshakesOffset + handshakeWords) * 4
+const portOwnersOffset = handshakesOffset + handshakeWords
+export const addressTableBytes = (portOwnersOffset + portOwnerWords) * 4
 
 const registeredRange = 1
 const primaryRange = 2 // See `AddressRangeSpec.isFirst`.
@@ -61,18 +64,37 @@ export const loopback = '127.0.0.1'
 /** An alias of `loopback` that distinguishes clients inside the cluster from host programs (see `host-client-link-faults.ts`). */
 export const internalClientAddress = '127.0.0.254'
 
+export type SocketEnds = Partial<Pick<Socket, 'remoteAddress' | 'remotePort' | 'localAddress' | 'localPort'>>
+
 export class AddressTable {
   readonly handshakes: Handshakes
+  readonly portOwners: LoopbackPortOwners
   readonly #words: Int32Array
 
   constructor(shared: SharedArrayBuffer) {
     this.#words = new Int32Array(shared)
     this.handshakes = new Handshakes(this.#words.subarray(handshakesOffset))
+    this.portOwners = new LoopbackPortOwners(this.#words.subarray(portOwnersOffset))
   }
 
   /** For systems with a single loopback address (macOS): maps all other cluster addresses to ports of that address. */
   confine(): void {
     Atomics.store(this.#words, singleLoopbackOffset, 1)
+  }
+
+  get isConfined(): boolean {
+    return Atomics.load(this.#words, singleLoopbackOffset) === 1
+  }
+
+  /** Returns the address that an accepted client would have if the system had all loopback addresses. */
+  remoteAddressOf({ remoteAddress = '', remotePort = 0, localPort = 0 }: SocketEnds, transport: Transport = 'TCP'): string {
+    return (remoteAddress === loopback && this.isConfined && this.portOwners.findClient(transport, remotePort, localPort)) || remoteAddress
+  }
+
+  /** Returns the address that a TCP server would have if the system had all loopback addresses. */
+  localAddressOf({ localAddress = '', localPort = 0 }: SocketEnds): string {
+    const last = localAddress === loopback && this.isConfined ? this.portOwners.findListener(localPort) : undefined
+    return last !== undefined && this.wayTo('TCP', last.address, last.port)?.port === localPort ? last.address : localAddress
   }
 
   /**
@@ -147,7 +169,7 @@ export class AddressTable {
   /** Returns the host address that serves `address` by default. A listener's entry in the table may specify another. */
   standIn(address: string): string {
     const alias = this.twinOf(address)
-    return Atomics.load(this.#words, singleLoopbackOffset) === 1 && isLoopback(alias) ? loopback : alias
+    return this.isConfined && isLoopback(alias) ? loopback : alias
   }
 
   /** The port that is actually bound for this listener, as last recorded. */
@@ -210,6 +232,8 @@ export class AddressTable {
   ): boolean {
     const key = keyOf(transport, address, port)
     if (key === undefined) return false
+    if (this.isConfined && transport === 'TCP' && typeof bound === 'number')
+      this.portOwners.recordListener(bound, { address: this.twinOf(address), port })
     const isRecorded = this.#write(
       key,
       bound === 'refused' ? refusedFlag : (bound ?? 0) | (boundAddress === this.twinOf(address) ? 0 : boundOnLoopbackFlag)

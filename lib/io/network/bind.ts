@@ -2,10 +2,11 @@
 //
 // Availability is found by trying, never by checking the user's privileges. If the host lacks the address or we may not
 // use it, the listener gets any free port of 127.0.0.1, which is recorded in the address table. On systems with a
-// single loopback address (macOS), that applies to all other cluster addresses. An IPv6 address with a loopback alias
-// is bound on the alias.
+// single loopback address (macOS), that applies to all other cluster addresses, but load balancers prefer a stable
+// port. An IPv6 address with a loopback alias is bound on the alias.
 
-import { candidateHostPorts, type Listener, realNodePorts, type SocketAddress } from '../sockets/index.js'
+import { wouldShadowListener } from '../../runtime/platform/index.js'
+import { balancerHostPort, candidateHostPorts, type Listener, realNodePorts, type SocketAddress } from '../sockets/index.js'
 import { type AddressTable, isLoopback, loopback } from './address-table.js'
 import { socketError } from './network.js'
 
@@ -34,12 +35,14 @@ export async function bind<S extends { close(): unknown }>(
   const exact = { address: addresses.standIn(address), port }
   // This machine may join its own cluster as a real node, which needs these ports.
   const isForRealNode = addresses.hasGuests && realNodePorts.includes(port)
-  const alternatives = mayMove ? candidateEndpoints(addresses.twinOf(address), port, exact.address, isHostFacing && !isForRealNode) : []
+  const alternatives = mayMove ? candidateEndpoints(addresses, addresses.twinOf(address), port, isHostFacing && !isForRealNode) : []
   // Real pods do not use the address table, so they connect to the exact port.
   const prefersExact = !mayMove || (addresses.isRouted && addresses.isPlaced(address))
   const candidates = recorded !== undefined ? [recorded] : prefersExact ? [exact, ...alternatives] : alternatives
   for (const [index, endpoint] of candidates.entries()) {
     try {
+      if (transport === 'TCP' && recorded === undefined && (await wouldShadowListener(endpoint.address, endpoint.port)))
+        throw socketError('EADDRINUSE', `another program listens on port ${endpoint.port}`)
       const { socket, port: boundPort } = await tryBind(endpoint.address, endpoint.port)
       if (addresses.note(transport, address, port === 0 ? boundPort : port, boundPort, endpoint.address)) {
         return {
@@ -66,9 +69,12 @@ const unavailableCodes = ['EADDRINUSE', 'EACCES', 'EADDRNOTAVAIL', 'EAFNOSUPPORT
  * Returns the endpoints to try, in order. Only listeners that are meant for host programs may bind a non-loopback
  * address. A Service whose address happens to be the host's must not be exposed to the host's network.
  */
-function candidateEndpoints(address: string, port: number, bindAddress: string, isHostFacing: boolean): SocketAddress[] {
+function candidateEndpoints(addresses: AddressTable, address: string, port: number, isHostFacing: boolean): SocketAddress[] {
   const anyLoopbackPort = { address: loopback, port: 0 }
-  if (bindAddress !== address) return [anyLoopbackPort]
+  if (addresses.standIn(address) !== address) {
+    const isBalancer = isHostFacing && port !== 0 && addresses.machineOf(address) === undefined
+    return isBalancer ? [{ address: loopback, port: balancerHostPort({ address, port }) }, anyLoopbackPort] : [anyLoopbackPort]
+  }
   const endpoints = candidateHostPorts(port, isHostFacing || address === loopback).map(candidate => ({ address, port: candidate }))
   return isLoopback(address) ? endpoints : isHostFacing ? [...endpoints, anyLoopbackPort] : [anyLoopbackPort]
 }

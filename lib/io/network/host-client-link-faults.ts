@@ -29,8 +29,8 @@ export function watchHostClients(network: Network): void {
 
 /** TLS bypasses the TCP socket's stream, so a server also calls this for its TLS socket. */
 export function applyFaultsToHostClient({ addresses, routes, services }: Network, socket: net.Socket): void {
-  const { remoteAddress, localAddress: address = loopback, localPort: port = 0 } = socket
-  if (remoteAddress !== loopback || !isLoopbackPod(addresses, address)) return
+  const [address, port] = [addresses.localAddressOf(socket), socket.localPort ?? 0]
+  if (addresses.remoteAddressOf(socket) !== loopback || !isLoopbackPod(addresses, address)) return
   // A connection from before the first fault may come from one of our proxies, which applies link faults itself.
   // Blocking it twice does no harm, but delaying it twice would.
   const isFromHost = routes.hasFaults

@@ -8,7 +8,8 @@
 // A user who can create pods or Services can only bind the host's 127.0.0.1 and the cluster's own addresses, and no
 // port below 1024 on 127.0.0.1.
 
-import type { ClientRequestArgs } from 'node:http'
+import type { Agent, ClientRequestArgs } from 'node:http'
+import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { type ConnectionOptions, connect as connectSecurely } from 'node:tls'
 import { candidateHostPorts, type Listener, privilegedPortMax, type SocketAddress } from '../sockets/index.js'
@@ -58,7 +59,8 @@ export async function serveOnHost(
 
 /** Returns options for Node's `request` that open a dedicated connection to the target. */
 export function connectionOptionsFor(target: Extract<DialTarget, object>, isSecure: boolean): ClientRequestArgs {
-  if (target.isRelayed !== true) return { ...target, agent: false }
+  if (target.isRelayed !== true)
+    return { ...target, agent: target.identify !== undefined && createIdentifyingAgent(target.identify, isSecure) }
   const createConnection = (options: ClientRequestArgs, done: (error: Error | null, socket: Duplex) => void): undefined =>
     void dialHost(target.host, target.port).then(
       socket => {
@@ -71,4 +73,17 @@ export function connectionOptionsFor(target: Extract<DialTarget, object>, isSecu
       error => done(error, undefined as never)
     )
   return { host: target.host, port: target.port, createConnection }
+}
+
+/** A request's `socket` event would be too late for `identify`, because the socket is already connecting by then. */
+function createIdentifyingAgent(identify: (socket: Socket) => void, isSecure: boolean): Agent {
+  const protocol = isSecure ? process.getBuiltinModule('node:https') : process.getBuiltinModule('node:http')
+  const agent: Agent = new protocol.Agent()
+  const create = agent.createConnection.bind(agent)
+  agent.createConnection = (...args) => {
+    const socket = create(...args) as Socket
+    identify(socket)
+    return socket
+  }
+  return agent
 }

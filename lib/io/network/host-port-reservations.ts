@@ -2,6 +2,7 @@
 
 import { createSocket } from 'node:dgram'
 import * as net from 'node:net'
+import { wouldShadowListener } from '../../runtime/platform/index.js'
 
 export interface ClaimedPort {
   readonly port: number
@@ -45,8 +46,9 @@ export function holdUdpPort(port: number): Promise<ClaimedPort['release']> {
   })
 }
 
-export const isPortFree = (host: string, port: number): Promise<boolean> =>
-  new Promise(resolve => {
+export const isPortFree = async (host: string, port: number): Promise<boolean> =>
+  !(await wouldShadowListener(host, port)) &&
+  new Promise<boolean>(resolve => {
     const server = net.createServer()
     server.once('error', () => resolve(false))
     server.listen({ host, port, exclusive: true }, () => server.close(() => resolve(true)))

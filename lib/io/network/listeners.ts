@@ -3,7 +3,7 @@
 import type { Server as NetServer, Socket } from 'node:net'
 import { type Rejection, reject } from '../../runtime/actor/index.js'
 import type { SocketAddress } from '../sockets/index.js'
-import { loopback } from './address-table.js'
+import { type AddressTable, loopback } from './address-table.js'
 import { hasOwnNetwork, listenOnHost } from './host-relay.js'
 
 const connectionsMax = 4096
@@ -49,6 +49,12 @@ export function trackConnections(server: NetServer): ReadonlySet<Socket> {
 /** The listeners of one port actor, keyed by address and port number. */
 export class Listeners<L extends ClosableListener> {
   readonly #byEndpoint = new Map<string, L>()
+  readonly #addresses: AddressTable | undefined
+
+  /** With `addresses`, a cluster address that the system lacks is served on a port of 127.0.0.1. */
+  constructor(addresses?: AddressTable) {
+    this.#addresses = addresses
+  }
 
   get size(): number {
     return this.#byEndpoint.size
@@ -69,11 +75,18 @@ export class Listeners<L extends ClosableListener> {
       done(reject(error.code ?? 'invalid', error.message))
     }
     server.once('error', onError)
-    server.listen(address.startsWith('/') ? { path: address } : { port, host: address }, () => {
+    const table = this.#addresses?.isConfined === true && this.#addresses.isPlaced(address) ? this.#addresses : undefined
+    const endpoint = table === undefined ? { port, host: address } : { port: 0, host: loopback }
+    server.listen(address.startsWith('/') ? { path: address } : endpoint, () => {
       server.off('error', onError)
       server.on('error', () => undefined)
       const bound = server.address()
-      const boundPort = typeof bound === 'object' && bound !== null ? bound.port : port
+      const hostPort = typeof bound === 'object' && bound !== null ? bound.port : port
+      const boundPort = port || hostPort
+      if (table !== undefined) {
+        table.note('TCP', address, boundPort, hostPort)
+        server.once('close', () => table.boundAt('TCP', address, boundPort) === hostPort && table.note('TCP', address, boundPort, null))
+      }
       this.#byEndpoint.set(keyOf({ address, port: boundPort }), listener)
       if (address !== loopback || port === 0 || !hasOwnNetwork()) return done({ port: boundPort })
       // This is the port of the API or of etcd. Host programs are given this exact number, so listen on the host too.

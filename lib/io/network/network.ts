@@ -5,6 +5,7 @@
 // `resolveTarget` makes this decision. It checks the address that will really be dialled, regardless of how the address
 // was spelled or who the caller is.
 
+import type * as dgram from 'node:dgram'
 import * as net from 'node:net'
 import { isRejecting, Rejection } from '../../runtime/actor/index.js'
 import { formatIp, joinHostPort, parseIp } from '../../runtime/std/index.js'
@@ -20,7 +21,7 @@ import {
   type SocketAddress,
   type Transport
 } from '../sockets/index.js'
-import { AddressTable, internalClientAddress, isLoopback, loopback } from './address-table.js'
+import { AddressTable, internalClientAddress, isLoopback, loopback, type SocketEnds } from './address-table.js'
 import { resolveHostAlias } from './allowed-host-ports.js'
 import { afterDelay, afterPartition, synTimeoutMs } from './connect-during-partition.js'
 import { isHostAddress, isInClaimableRange, isLocalhost } from './host-addresses.js'
@@ -41,7 +42,14 @@ const linkLocalRange = '169.254.0.0/16'
  * network.
  */
 export type DialTarget =
-  | { readonly host: string; readonly port: number; readonly localAddress?: string; readonly isRelayed?: true }
+  | {
+      readonly host: string
+      readonly port: number
+      readonly localAddress?: string
+      readonly isRelayed?: true
+      /** If this is set, the client must call it before it binds or connects, so that the server can identify it. */
+      readonly identify?: (socket: net.Socket | dgram.Socket) => void
+    }
   | 'cut'
   | 'refused'
   | 'dropped'
@@ -102,9 +110,18 @@ export class Network {
     if (isHostTarget && transport === 'TCP' && hasOwnNetwork()) return { host, port, isRelayed: true }
     if (addresses.hasGuests && !addresses.isRouted && from !== undefined && !isClusterTarget && !isLoopback(host))
       return this.#resolveRemoteTarget(host, port, from, allowsHost)
-    const defaultSource = transport === 'TCP' && this.routes.hasFaults && isLoopbackPod(addresses, host) ? internalClientAddress : undefined
+    const server = addresses.isConfined ? addresses.twinOf(to.address) : host
+    const defaultSource =
+      transport === 'TCP' && this.routes.hasFaults && isLoopbackPod(addresses, server) ? internalClientAddress : undefined
     const localAddress = net.isIPv6(host) ? undefined : (this.localAddress(from, host) ?? defaultSource)
-    return { host, port, ...(localAddress !== undefined && { localAddress }) }
+    if (localAddress === undefined) return { host, port }
+    if (!addresses.isConfined) return { host, port, localAddress }
+    return {
+      host,
+      port,
+      localAddress: loopback,
+      identify: socket => addresses.portOwners.recordClient(transport, socket, localAddress, port)
+    }
   }
 
   /**
@@ -154,13 +171,13 @@ export class Network {
   }
 
   /**
-   * Returns the source address to bind before dialling, or undefined for the system's default. With real pods, a client
+   * Returns the source address that the server should see, or undefined for the system's default. With real pods, a client
    * with a loopback address uses the default to reach other kinds of address, because a loopback source can only reach
    * loopback.
    */
   localAddress(from: string | undefined, to = loopback): string | undefined {
     const { addresses } = this
-    const source = from === undefined ? loopback : addresses.standIn(from)
+    const source = from === undefined ? loopback : addresses.twinOf(from)
     if (!isLoopback(source) && addresses.isRouted && addresses.isPlaced(source)) return source
     // A remote client's alias is a loopback address, which real pods and other machines cannot respond to.
     if (!isLoopback(source))
@@ -177,8 +194,9 @@ export class Network {
   }
 
   /** Returns the cluster address and the port of a socket's peer. */
-  clientOf({ remoteAddress = '', remotePort = 0 }: Pick<net.Socket, 'remoteAddress' | 'remotePort'>): SocketAddress {
-    return { address: this.addresses.nameOf(plainAddress(remoteAddress)), port: remotePort }
+  clientOf(socket: SocketEnds, transport: Transport = 'TCP'): SocketAddress {
+    const { addresses } = this
+    return { address: addresses.nameOf(plainAddress(addresses.remoteAddressOf(socket, transport))), port: socket.remotePort ?? 0 }
   }
 
   machineOf(address: string | undefined): string | undefined {
@@ -257,6 +275,7 @@ export class Network {
         else if (handshakeMs === 0) finish()
         else afterDelay(this.services, socket, () => this.routeTo(to, from, machine), handshakeMs, finish)
       }
+      target.identify?.(socket)
       if (target.isRelayed === true) connectToHost(socket, target, connected)
       else socket.connect({ ...target, noDelay: true, located: true } as net.TcpNetConnectOpts, connected)
     })

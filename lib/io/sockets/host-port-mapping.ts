@@ -54,6 +54,15 @@ export function candidateHostPorts(port: number, isHostFacing: boolean): readonl
   return port > 0 && (isHostFacing || port <= privilegedPortMax) ? [port, ...moved] : port === 0 ? [0] : moved
 }
 
+/**
+ * Returns the preferred port of 127.0.0.1 for a load balancer whose IPv4 address the host lacks. It is the same after a
+ * restart: port 80 of the first address, which is the Ingress's, becomes 50080, and that of the next address 50081.
+ */
+export function balancerHostPort({ address, port }: SocketAddress): number {
+  const index = Number(address.slice(address.lastIndexOf('.') + 1)) - 1
+  return portRemapOffset + ((port + index) % (portMax + 1 - portRemapOffset))
+}
+
 export const hostPortMessage = (requested: SocketAddress, bound: SocketAddress): string =>
   bound.address === requested.address
     ? remappedPortMessage(`Host port ${requested.port}`, requested.port, true, bound)

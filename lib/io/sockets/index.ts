@@ -17,6 +17,7 @@ export {
 export { endToEndHeaders, fieldValues, type HeaderFields, type OutgoingHeaders } from './header-fields.js'
 export { hostAlias } from './host-alias.js'
 export {
+  balancerHostPort,
   candidateHostPorts,
   hostPortMessage,
   portRemapOffset,

@@ -31,6 +31,8 @@ export interface ListenerStatus {
   readonly failingCount: number
   /** The actual `host:port` of each moved listener, by the listener's name. */
   readonly moved: ReadonlyMap<string, string>
+  /** The names of the moved listeners that are meant for the host, such as those of load balancers. */
+  readonly hostFacing: readonly string[]
 }
 
 const retryMs = 1_000
@@ -53,7 +55,11 @@ export class ListenerReconciler {
   }
 
   get status(): ListenerStatus {
-    return { openCount: this.#open.size, failingCount: this.#failing.size, moved: this.#moved }
+    const hostFacing = [...this.#moved.keys()].filter(name => {
+      const listener = this.#open.get(name)
+      return listener?.promised === true && this.#dependencies.nodes.findByAddress(listener.address) === undefined
+    })
+    return { openCount: this.#open.size, failingCount: this.#failing.size, moved: this.#moved, hostFacing }
   }
 
   hasSessionAffinity(listener: Listener): boolean {

@@ -4,7 +4,7 @@ import { remappedPortMessage, type SocketAddress, unavailableAddressMessage } fr
 import type { ServiceListener } from './service-routing-rules.js'
 
 export function formatPortMove(listener: ServiceListener, actual: SocketAddress): string {
-  const isAddressUnavailable = !listener.address.startsWith('127.') && actual.address !== listener.address
+  const isAddressUnavailable = actual.address !== listener.address
   return isAddressUnavailable
     ? unavailableAddressMessage(listener, actual)
     : remappedPortMessage(`Port ${listener.port}`, listener.port, listener.promised, actual)

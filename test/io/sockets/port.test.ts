@@ -287,6 +287,36 @@ t.test('with a single loopback address, all other addresses map to ports of 127.
   }
 })
 
+t.test('with a single loopback address, a client keeps its address through a proxy', async t => {
+  const addresses = table()
+  new AddressTable(addresses).confine()
+  const clients: string[] = []
+  // Each listener forwards to the next port, and the last one responds.
+  const decide: Decide = ({ listener, client }) => {
+    clients.push(client.address)
+    return { endpoints: [{ ...listener, port: listener.port + 1 }] }
+  }
+  const port = await start(decide, 'root/fabric', addresses)
+  t.teardown(() => port.kill())
+  const address = '127.78.0.10'
+  const request = { address, port: 80, timeoutMs: limitMs, bodyBytesMax: 100 }
+  const serves = Buffer.from('HTTP/1.1 204 No Content\r\n\r\n')
+  for (const transport of ['TCP', 'UDP']) {
+    for (const listener of [{ port: 80 }, { port: 81 }, { port: 82, serves }])
+      await port.askOrThrow('listen', { transport, address, ...listener })
+    await port.askOrThrow('exchange', { ...request, transport, from: '127.77.1.9', bytes: Buffer.from('ping') })
+    t.strictSame(clients.splice(0), ['127.77.1.9', '127.77.1.9'], transport)
+  }
+  await port.askOrThrow('fetch', { ...request, from: '127.77.2.3', scheme: 'http', method: 'GET', path: '/', headers: {} })
+  t.strictSame(clients.splice(0), ['127.77.2.3', '127.77.2.3'], 'HTTP')
+  await port.ask('fetch', { ...request, from: '127.77.2.4', scheme: 'https', method: 'GET', path: '/', headers: {} })
+  t.strictSame(clients.splice(0), ['127.77.2.4', '127.77.2.4'], 'HTTPS')
+  await readAll(connect(await port.askOrThrow<SocketAddress>('locate', { transport: 'TCP', address, port: 80 })).end())
+  t.strictSame(clients, ['127.0.0.1', '127.0.0.1'], 'the host is not mistaken for a pod')
+  const closed = await port.ask('exchange', { ...request, port: 90, transport: 'UDP', bytes: Buffer.from('ping') })
+  t.hasStrict(closed, { error: { code: 'ECONNREFUSED' } }, 'a closed UDP port refuses')
+})
+
 t.test('UDP datagrams are proxied in one session per client', { skip: skipOneAddress }, async t => {
   const port = await start(() => ({ endpoints: [echo] }))
   const echo = await port.askOrThrow<SocketAddress>('listen', { transport: 'UDP', address: '127.77.1.9', port: 0, serves: 'echo' })

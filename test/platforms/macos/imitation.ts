@@ -6,4 +6,7 @@ import { type EmulatedSystem, missingPrerequisite } from '../user-project.js'
 
 export const macos: EmulatedSystem = { launcher: [resolve('test/platforms/macos/as-macos')] }
 
-export const unlessImitation = { skip: skipUnlessLong || missingPrerequisite(['ip', 'nft', 'setpriv', 'sysctl', 'ps']), timeout: 0 }
+export const unlessImitation = {
+  skip: skipUnlessLong || missingPrerequisite(['ip', 'nft', 'setpriv', 'sysctl', 'ps', 'lsof', 'curl']),
+  timeout: 0
+}

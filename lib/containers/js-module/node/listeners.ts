@@ -62,7 +62,8 @@ export class ModuleListeners {
     const options = typeof first === 'object' && first !== null ? (first as { port?: unknown; host?: unknown }) : undefined
     const { port, host } = options ?? { port: first, host: typeof second === 'string' ? second : undefined }
     this.#trackServer(server)
-    if (Number(port) > 0 && wildcardHosts.includes(host)) {
+    const { isConfined } = this.#addresses
+    if (Number(port) > 0 && (wildcardHosts.includes(host) || (isConfined && host === this.#podIp))) {
       const listening = args.find(arg => typeof arg === 'function')
       if (listening !== undefined) server.once('listening', listening as () => void)
       const opening = this.#listenOnPod(server, Number(port), listen).catch(error => process.nextTick(() => server.emit('error', error)))
@@ -72,7 +73,8 @@ export class ModuleListeners {
       return
     }
     // A pod's IPv6 or routable address is only an alias, so bind the host address that it maps to.
-    const hostAddress = typeof host === 'string' && (net.isIPv6(host) || this.#addresses.hasGuests) ? this.#addresses.standIn(host) : host
+    const hostAddress =
+      typeof host === 'string' && (isConfined || net.isIPv6(host) || this.#addresses.hasGuests) ? this.#addresses.standIn(host) : host
     if (hostAddress === host) listen(...args)
     else if (options === undefined) listen(first, hostAddress, ...rest)
     else listen({ ...options, host: hostAddress }, ...args.slice(1))
@@ -91,9 +93,18 @@ export class ModuleListeners {
   }
 
   #trackServer(server: net.Server): void {
+    if (this.#addresses.isConfined)
+      for (const event of ['connection', 'secureConnection']) server.prependListener(event, socket => this.#showClusterAddresses(socket))
     server.on('connection', socket => this.#track(socket, () => socket.destroy()))
     this.#track(server, () => void server.close())
     server.once('listening', () => this.#isClosed && server.close())
+  }
+
+  #showClusterAddresses(socket: net.Socket): void {
+    Object.defineProperties(socket, {
+      remoteAddress: { value: this.#addresses.remoteAddressOf(socket), configurable: true },
+      localAddress: { value: this.#addresses.localAddressOf(socket), configurable: true }
+    })
   }
 
   #track(resource: NodeJS.EventEmitter, close: () => void): void {

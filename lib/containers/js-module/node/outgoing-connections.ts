@@ -56,7 +56,8 @@ export function routeOutgoingConnections(network: Network, podIp: string, resolv
         return void setTimeout(() => this.destroy(dialError(route, to)), route === 'dropped' ? connectTimeoutMs : 0)
       carry(this)
       if (route.isRelayed === true) return void connectWith({ located: true }) // An allowed port of the host has a listener in this namespace.
-      const local = options?.localAddress ?? route.localAddress
+      route.identify?.(this)
+      const local = route.identify === undefined ? (options?.localAddress ?? route.localAddress) : route.localAddress
       connectWith({ ...route, ...(local !== undefined && { localAddress: local }), located: true })
     })
     return this.once('close', cancel)

@@ -8,7 +8,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { createServer as createSecureServer, type Server as SecureServer } from 'node:https'
 import type { Socket } from 'node:net'
 import type { SecureContextOptions, TLSSocket } from 'node:tls'
-import { registerListener, trackConnections, unregisterListener, verifyPeerChain } from '../../network/index.js'
+import { type AddressTable, registerListener, trackConnections, unregisterListener, verifyPeerChain } from '../../network/index.js'
 import type { HttpListenOptions, HttpRequest } from '../index.js'
 import { ConnectionLimiter, clientKeyOf } from './connection-limiter.js'
 import { upgradeAwareRequestClass } from './decline-upgrade.js'
@@ -20,6 +20,7 @@ import { BodyQueue } from './large-body-limiter.js'
 import { UpgradeExchange } from './streams/upgrade-exchange.js'
 
 export interface HttpListenerEvents {
+  readonly addresses?: Pick<AddressTable, 'remoteAddressOf' | 'localAddressOf'>
   /** Translates a real address to the address that the cluster uses for it. */
   nameOf(address: string): string
   /** Returns true if the address belongs to another machine. Without this function, all clients count as local. */
@@ -223,9 +224,9 @@ export class HttpListener {
       ...(requestsCertificate ? identifyPeer(socket as TLSSocket, tls) : { client: null, proxy: undefined }),
       podUris: tls?.podCaPem === undefined ? undefined : urisOf(verifyPeerChain(socket as TLSSocket, tls.podCaPem)),
       refusedCertificate: requestsCertificate && isCertificateRejected(socket as TLSSocket),
-      remoteAddress: this.#events.nameOf(socket.remoteAddress ?? ''),
+      remoteAddress: this.#events.nameOf(this.#events.addresses?.remoteAddressOf(socket) ?? socket.remoteAddress ?? ''),
       remotePort: socket.remotePort ?? 0,
-      localAddress: this.#events.nameOf(socket.localAddress ?? ''),
+      localAddress: this.#events.nameOf(this.#events.addresses?.localAddressOf(socket) ?? socket.localAddress ?? ''),
       localPort: socket.localPort ?? 0,
       exchanges: 0,
       events: this.#eventsOf(socket, () => peer)

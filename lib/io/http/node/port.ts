@@ -64,7 +64,7 @@ export const createHttpPort =
     const port: Actor<HttpProtocol & HttpEvents, undefined, State> = {
       name: 'http',
       guarded: true,
-      init: () => ({ owner: owner as Ref<HttpOwner>, listeners: new Listeners(), exchanges }),
+      init: () => ({ owner: owner as Ref<HttpOwner>, listeners: new Listeners(network?.addresses), exchanges }),
       on: {
         listen(ctx, state, options) {
           const deferredReply = ctx.defer()
@@ -111,6 +111,7 @@ function createListenerEvents(
   let lastId = 0
   return {
     nameOf: (address: string) => network?.addresses.nameOf(address) ?? address,
+    ...(network && { addresses: network.addresses }),
     secured: (socket, commonName) => network?.accept(socket, commonName, machineOf(owner)),
     ...(network?.addresses.hasGuests === true && { isRemote: (name: string) => network.addresses.isGuest(name) }),
     nextExchangeId: () => ++lastId,

@@ -13,14 +13,14 @@ type OwnerReply = ReturnType<SocketDataHandler['heard']>
 const resetReply: OwnerReply = { bytes: new Uint8Array(0), hangsUp: 'reset' }
 
 export class OwnerResponder {
-  readonly #network: Network
+  readonly network: Network
   readonly #askOwner: (request: { readonly id: number; readonly piece: ReceivedChunk }) => void
   readonly #waiting = new Map<number, (ownerReply: OwnerReply) => void>()
   #lastId = 0
 
   /** `askOwner` must send the chunk to the port's owner, and then call `handleReply` with the reply. */
   constructor(network: Network, askOwner: (request: { readonly id: number; readonly piece: ReceivedChunk }) => void) {
-    this.#network = network
+    this.network = network
     this.#askOwner = askOwner
   }
 
@@ -35,14 +35,12 @@ export class OwnerResponder {
     chunk: Omit<ReceivedChunk, 'connection' | 'transport' | 'isOver'>,
     reply: (bytes: Uint8Array) => void
   ): Promise<void> {
-    const { address: remoteAddress, port: remotePort } = chunk.client
-    const client = this.#network.clientOf({ remoteAddress, remotePort })
-    const { bytes, hangsUp } = await this.#ask({ ...chunk, client, connection: 0, transport: 'UDP', isOver: true })
+    const { bytes, hangsUp } = await this.#ask({ ...chunk, connection: 0, transport: 'UDP', isOver: true })
     if (hangsUp !== 'reset') reply(bytes)
   }
 
   async serveConnection(socket: net.Socket, listener: SocketAddress): Promise<void> {
-    const client = this.#network.clientOf(socket)
+    const client = this.network.clientOf(socket)
     const connection = ++this.#lastId
     const handleChunk = async (bytes: Uint8Array, isOver: boolean): Promise<boolean> => {
       const ownerReply = await this.#ask({ connection, transport: 'TCP', listener, client, bytes, isOver })

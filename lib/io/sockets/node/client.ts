@@ -161,6 +161,9 @@ function exchangeTcp(network: Network, machine: string, request: ExchangeRequest
 function exchangeUdp(network: Network, machine: string, request: ExchangeRequest): CancellableOperation<Uint8Array> {
   return withTimeout(request.timeoutMs, 'no answer', finish => {
     const target = network.resolveTarget('UDP', request, request.from, machine)
+    // Where the address exists, the system reports the closed port.
+    if (target === 'refused' && network.addresses.standIn(request.address) !== network.addresses.twinOf(request.address))
+      setImmediate(finish, dialError(target, request))
     if (typeof target === 'string') return () => undefined // The datagram is dropped silently, so the request times out.
     const socket = createSocket(familyOf(target.host))
     let closed = false
@@ -172,6 +175,7 @@ function exchangeUdp(network: Network, machine: string, request: ExchangeRequest
     socket.on('error', finish)
     const route = () => network.routeTo(request, request.from, machine)
     socket.on('message', bytes => applyFaultsToDatagram(route()?.back, () => finish(undefined, bytes.subarray(0, request.bodyBytesMax))))
+    target.identify?.(socket)
     socket.bind({ port: 0, ...(target.localAddress !== undefined && { address: target.localAddress }) }, () => {
       if (closed) return
       socket.connect(target.port, target.host, (error?: Error) => {

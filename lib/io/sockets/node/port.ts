@@ -285,8 +285,7 @@ class Sockets {
       ids.set(session, id)
       this.#sessions.set(id, session)
       this.#accepted++
-      const client = this.network.clientOf({ remoteAddress: session.client.address, remotePort: session.client.port })
-      this.#post('arrived', { id, transport: 'UDP', listener: requested, client })
+      this.#post('arrived', { id, transport: 'UDP', listener: requested, client: session.client })
       return true
     }
     const ended = (session: UdpSession): void => {

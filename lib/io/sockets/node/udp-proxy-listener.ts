@@ -19,7 +19,10 @@ const dnsHeaderBytes = 12
 const queriesMax = 256
 
 export class UdpSession {
+  /** The client's address in the cluster. */
   readonly client: SocketAddress
+  /** The address from which its datagrams really come. */
+  readonly #peer: SocketAddress
   readonly listener: UdpListener
   endpoint: SocketAddress | undefined
   #socket: dgram.Socket | undefined
@@ -30,7 +33,8 @@ export class UdpSession {
   /** The IDs of the pending DNS queries, or undefined if this session does not track them. */
   #queries: Set<number> | undefined
 
-  constructor(listener: UdpListener, client: SocketAddress) {
+  constructor(listener: UdpListener, client: SocketAddress, peer: SocketAddress) {
+    this.#peer = peer
     this.listener = listener
     this.client = client
     this.#queries = listener.requested.port === dnsPort ? new Set() : undefined
@@ -52,7 +56,7 @@ export class UdpSession {
     const target = network.resolveTarget('UDP', endpoint, network.sourceFor(from, endpoint), machine)
     if (typeof target === 'string') return this.end()
     this.endpoint = endpoint
-    const via = { client: network.addresses.nameOf(this.client.address), listener: this.listener.requested }
+    const via = { client: this.client.address, listener: this.listener.requested }
     this.route = () => network.routeTo({ ...endpoint, via }, from, machine)
     const socket = createSocket(familyOf(target.host))
     this.#socket = socket
@@ -61,6 +65,7 @@ export class UdpSession {
       this.#timer.refresh()
       applyFaultsToDatagram(this.route()?.back, () => this.#hasEnded || this.#reply(bytes))
     })
+    target.identify?.(socket)
     socket.bind({ port: 0, ...(target.localAddress !== undefined && { address: target.localAddress }) }, () => {
       if (this.#hasEnded) return
       socket.connect(target.port, target.host, (error?: Error) => {
@@ -74,7 +79,7 @@ export class UdpSession {
   }
 
   #reply(bytes: Buffer): void {
-    this.listener.reply(bytes, this.client)
+    this.listener.reply(bytes, this.#peer)
     if (bytes.length >= dnsHeaderBytes && this.#queries?.delete(bytes.readUInt16BE(0)) && this.#queries.size === 0) this.end()
   }
 
@@ -107,17 +112,18 @@ export class UdpListener {
     this.#socket = socket
     this.#onSessionEnded = onSessionEnded
     socket.on('error', () => undefined)
-    socket.on('message', (bytes, { address, port }) => {
-      const client = { address, port }
+    const localPort = socket.address().port
+    socket.on('message', (bytes, peer) => {
+      const client = responder.network.clientOf({ remoteAddress: peer.address, remotePort: peer.port, localPort }, 'UDP')
       if (serves === 'owner') {
         const chunk = { listener: requested, client, bytes: new Uint8Array(bytes) }
-        return void responder.serveDatagram(chunk, response => this.reply(response, client))
+        return void responder.serveDatagram(chunk, response => this.reply(response, peer))
       }
-      if (serves !== undefined) return this.reply(serves === 'echo' ? bytes : serves, client)
-      const key = `${address}:${port}`
+      if (serves !== undefined) return this.reply(serves === 'echo' ? bytes : serves, peer)
+      const key = `${client.address}:${client.port}`
       let session = this.sessions.get(key)
       if (session === undefined) {
-        session = new UdpSession(this, { address, port })
+        session = new UdpSession(this, client, peer)
         this.sessions.set(key, session)
         if (!onSessionStarted(session)) return session.end()
       }

@@ -4,7 +4,7 @@
 // Upstream has no built-in Ingress controller. The ones that users normally install cannot run here, because kabuki's
 // containers are stand-ins.
 
-import { remappedPortMessage } from '../../../io/sockets/index.js'
+import { remappedPortMessage, unavailableAddressMessage } from '../../../io/sockets/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { Ingress } from '../../kinds/index.js'
@@ -81,8 +81,13 @@ class IngressController {
     if (served.length > 0) this.#queue.addAfter(syncKey, resendIntervalMs, 'real')
     let succeeded = true
     for (const ingress of served) {
-      for (const { from, to } of reply.value.moved)
-        this.#recordEventOnce(ingress, 'Normal', 'PortMoved', remappedPortMessage(`Port ${from}`, from, false, to))
+      for (const { from, to } of reply.value.moved) {
+        const message =
+          to.address === '127.0.0.1'
+            ? unavailableAddressMessage({ address, port: from }, to)
+            : remappedPortMessage(`Port ${from}`, from, false, to)
+        this.#recordEventOnce(ingress, 'Normal', 'PortMoved', message)
+      }
       for (const name of unsupportedAnnotations(ingress))
         this.#recordEventOnce(ingress, 'Warning', 'AnnotationNotSupported', `kabuki's router does not support the annotation ${name}`)
       if (!(yield* this.#publishAddress(ingress, address))) succeeded = false

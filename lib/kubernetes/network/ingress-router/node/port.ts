@@ -144,7 +144,7 @@ class Router {
       })
     const { addresses } = this.#network
     const requested = { transport: 'TCP', address: this.#table.address, port } as const
-    const { socket: server, ...bound } = await bind(addresses, requested, open)
+    const { socket: server, ...bound } = await bind(addresses, { ...requested, promised: addresses.isConfined }, open)
     const isSecure = port === securePort
     server.on('error', () => undefined)
     server.on('clientError', (_error, socket) => void socket.destroy())
