@@ -2,6 +2,7 @@
 
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { hasLinuxKernel, isWindows } from './operating-system.js'
+import { windowsTool } from './program-lookup.js'
 
 /** The default start of Linux's ephemeral port range. Those of macOS and Windows start higher. */
 export const ephemeralPortFirst = 32_768
@@ -16,7 +17,7 @@ export function listeningPortsOf(pid: number): readonly number[] {
 
 function findPorts(pid: number): readonly number[] {
   if (hasLinuxKernel) return readProcPorts(pid)
-  if (isWindows) return parseNetstat(outputOf('netstat', ['-ano']), pid)
+  if (isWindows) return parseNetstat(outputOf(windowsTool('netstat.exe'), ['-ano']), pid)
   return parseLsof(outputOf('lsof', ['-nPw', '-a', '-g', String(pid), '-iTCP', '-sTCP:LISTEN', '-Fn']))
 }
 

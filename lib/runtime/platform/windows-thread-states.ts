@@ -3,6 +3,7 @@
 
 import type { ChildProcessByStdio } from 'node:child_process'
 import type { Socket } from 'node:net'
+import { windowsTool } from './program-lookup.js'
 
 /**
  * Reads one pid per line, and prints True or False. Listing all processes is slow, so the list is kept for a second.
@@ -28,7 +29,7 @@ export class WindowsThreadStates {
   /** This is undefined once PowerShell has failed. */
   #shell: ChildProcessByStdio<Socket, Socket, null> | undefined
 
-  constructor(program = `${process.env.SystemRoot ?? 'C:\\Windows'}\\System32\\WindowsPowerShell\\v1.0\\powershell.exe`) {
+  constructor(program = windowsTool('WindowsPowerShell/v1.0/powershell.exe')) {
     try {
       this.#start(program)
     } catch {
