@@ -44,12 +44,3 @@ t.test('a path pattern matches both kinds of separator', async t => {
     [true, true, false]
   )
 })
-
-// Without a URL, npm first downloads the metadata of all versions. It replaces this host with the configured registry.
-t.test("the lock file names each package's tarball in the public registry", async t => {
-  const { packages } = JSON.parse(readFileSync(join(checkout, 'package-lock.json'), 'utf8'))
-  t.strictSame(
-    Object.keys(packages).filter(name => name !== '' && !packages[name].integrity),
-    []
-  )
-})

@@ -212,7 +212,8 @@ t.test('sync flushes only the changed files, and reports disk errors', async t =
   await t.rejects(files.sync(), { code: 'EIO' })
   syncError = null
   await files.sync()
-  const expected = [index, ...['', 'd', 'd/new'].map(at => path.join(disk.directory, at))]
+  const directories = process.platform === 'win32' ? [] : ['', 'd'] // Windows cannot sync them.
+  const expected = [index, ...[...directories, 'd/new'].map(at => path.join(disk.directory, at))]
   t.strictSame(synced.sort(), expected.map(at => fs.statSync(at).ino).sort())
 })
 
