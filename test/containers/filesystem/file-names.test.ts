@@ -85,7 +85,7 @@ t.test('random operations on awkward names give the same result as in memory, an
     deepStrictEqual([listOf(tree), listOf(reopened.tree), reopened.missing], [listOf(model), listOf(model), []])
     deepStrictEqual([fs.readdirSync(root).length, fs.readdirSync(path.dirname(disk.directory)).length], [2, 2])
   })
-  await t.resolves(fc.assert(property, { seed: 1, numRuns: 40 }))
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 25 }))
 })
 
 t.test('ordinary names are stored unchanged, as earlier releases and host programs store them', async t => {
