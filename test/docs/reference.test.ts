@@ -47,7 +47,7 @@ t.test('docs/reference/commands.md matches the command definitions', async t => 
 
 t.test('docs/reference/experiment.schema.json matches the faults and cluster options', async t => {
   const file = 'docs/reference/experiment.schema.json'
-  if (process.env.KABUKI_RECORD === '1') writeFileSync(file, experimentSchema())
+  if (isRecording) writeFileSync(file, experimentSchema())
   t.equal(read(file), experimentSchema(), 'the schema is up to date; `npm run docs` regenerates it')
 })
 
