@@ -26,7 +26,7 @@ t.test('API fault rules work on a cluster with two API servers', { skip, timeout
   const exists = (name: string): Promise<boolean> => client.read(configMap(name)).then(Boolean, () => false)
   const creates = { user: 'kubernetes-admin', verb: 'create', resource: 'configmaps' }
 
-  await t.test('kubectl observes each kind of API fault', async t => {
+  await t.test('kubectl observes injected errors, lost responses, connection resets and expired watches', async t => {
     for (const [name, effect, expectedOutput, isStored] of [
       ['failed', { fail: 500 }, /Internal error occurred/, false],
       ['retried', { fail: 429 }, /configmap\/retried created/, true],

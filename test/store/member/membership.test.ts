@@ -297,7 +297,7 @@ t.test('all three members can be replaced by adding learners and going through j
   )
 })
 
-t.test('a leader that is not replaced keeps leading, and stops the replaced members', async t => {
+t.test('replacing both followers goes through joint consensus, and the leader then stops them', async t => {
   const harness = startHealthyLeader({ supervisor: 'root/cluster' })
   const replacement = { add: [d, e], remove: [...peers] }
   harness.deliver('replaceMembers', replacement)
