@@ -287,7 +287,7 @@ t.test('faults can target a leader, a zone or a random sample, and can all be he
   }
   await injectManyFaults()
   const { stdout } = await runNode([command, 'chaos', 'list', '--data-dir', cluster.dataDir])
-  t.match(stdout, /^active +exhaust-\d+: exhaust worker-1 disk\n +terminate-/m)
+  t.match(stdout, /^active +exhaust-\d+: exhaust worker-1 disk; warning: .*\n.*\n +terminate-/m)
   await chaos.heal({ all: true })
   const { faults, cuts } = await statusOf(cluster)
   t.strictSame([faults, cuts], [[], []])
