@@ -14,7 +14,8 @@ t.test('passwords are verified against htpasswd hashes', async t => {
     t.ok(verifyPassword('myPassword', hash), hash)
     t.notOk(verifyPassword('mypassword', hash))
   }
-  t.notOk(verifyPassword('$2y$05$abc', '$2y$05$abc'), 'an unsupported hash matches no password, not even its own text')
+  for (const hash of ['$2y$05$abc', 'rqXexS6ZhobKA', '{SSHA}abcd'])
+    t.notOk(verifyPassword(hash, hash), 'an unsupported hash matches no password, not even its own text')
 })
 
 const claimed = await claimAddresses({ dataDir: t.testdir(), startAt: (process.pid % 97) / 97 })

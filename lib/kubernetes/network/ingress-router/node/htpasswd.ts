@@ -6,11 +6,14 @@
 
 import { createHash, timingSafeEqual } from 'node:crypto'
 
+/** A crypt hash has 13 characters. A plain password of that form needs the prefix `{PLAIN}`. */
+const unsupportedHash = /^(\$|\{SSHA\}|[./\dA-Za-z]{12}[.26AEIMQUYcgkosw]$)/
+
 export function verifyPassword(password: string, hash: string): boolean {
   const [, salt] = /^\$apr1\$([^$]{0,8})\$/.exec(hash) ?? []
   if (salt !== undefined) return isSame(apr1(password, salt), hash)
   if (hash.startsWith('{SHA}')) return isSame(`{SHA}${createHash('sha1').update(password).digest('base64')}`, hash)
-  return !hash.startsWith('$') && isSame(password, hash.replace(/^\{PLAIN\}/, ''))
+  return !unsupportedHash.test(hash) && isSame(password, hash.replace(/^\{PLAIN\}/, ''))
 }
 
 function isSame(text: string, other: string): boolean {
