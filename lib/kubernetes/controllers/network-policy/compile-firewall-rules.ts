@@ -12,7 +12,7 @@ import { isPodTerminal } from '../pods/pod-status-predicates.js'
 
 export interface NetworkPolicyInputs {
   readonly policies: Iterable<NetworkPolicy>
-  readonly pods: Iterable<Pod>
+  readonly pods: readonly Pod[] // An iterator would not do, because the pods are read twice.
   readonly namespaces: Iterable<Namespace>
   readonly services: Iterable<Service>
   readonly slices: Iterable<EndpointSlice>
@@ -27,7 +27,7 @@ const addressOf = ({ status }: Pod): string => status?.podIP ?? ''
 
 export function planNetworkPolicies(inputs: NetworkPolicyInputs): Firewall {
   // Host-network pods are excluded, because their traffic cannot be distinguished from their node's.
-  const pods = [...inputs.pods].filter(pod => addressOf(pod) !== '' && pod.spec.hostNetwork !== true && !isPodTerminal(pod))
+  const pods = inputs.pods.filter(pod => addressOf(pod) !== '' && pod.spec.hostNetwork !== true && !isPodTerminal(pod))
   const namespaceLabels = new Map([...inputs.namespaces].map(({ metadata }) => [metadata.name ?? '', metadata.labels ?? {}]))
   const slices = [...inputs.slices]
   const nameServers = slices.filter(isClusterDnsSlice).flatMap(({ endpoints }) => (endpoints ?? []).flatMap(({ addresses }) => addresses))
@@ -175,7 +175,7 @@ function serviceBackendsOf({ services, slices, pods }: NetworkPolicyInputs): Rec
     byService.set(key, [...(byService.get(key) ?? []), slice])
   }
   // The firewall identifies pods by their primary IP address.
-  const primaryIpByIp = new Map([...pods].flatMap(pod => (pod.status?.podIPs ?? []).map(({ ip }) => [ip, addressOf(pod)] as const)))
+  const primaryIpByIp = new Map(pods.flatMap(pod => (pod.status?.podIPs ?? []).map(({ ip }) => [ip, addressOf(pod)] as const)))
   const backendsByAddress: Record<string, readonly SocketAddress[]> = {}
   for (const service of services) {
     const { metadata, spec } = service

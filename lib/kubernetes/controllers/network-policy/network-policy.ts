@@ -55,7 +55,7 @@ class NetworkPolicyController {
     if (fabric === undefined) return 'done'
     const firewall = planNetworkPolicies({
       policies: this.#policies.store.values(),
-      pods: this.#pods.store.values(),
+      pods: [...this.#pods.store.values()],
       namespaces: this.#namespaces.store.values(),
       services: this.#services.store.values(),
       slices: this.#slices.store.values()
