@@ -19,7 +19,7 @@ import { hasOwnNetwork } from '../io/network/index.js'
 import { hasFileModes, needsAccessList, needsSync, replaceFile, restrictToOwner } from '../runtime/platform/index.js'
 import { removeScratch, unlockDirectories } from '../runtime/threads/index.js'
 import type { NodeChanges } from '../topology/index.js'
-import { kabukiCommand } from './format-shell-command.js'
+import { dataDirDefault, kabukiCommand } from './format-shell-command.js'
 import { withProcessLock } from './socket-lock.js'
 
 /** Removal is retried because threads and containers that are shutting down may still write files. */
@@ -53,8 +53,8 @@ export interface ClusterFacts {
 }
 
 const metadataFile = 'cluster.json'
-/** What a start creates before the metadata file. */
-const earlyEntry = /^(logs|pki|disks|kubeconfig|control\.sock|addresses\.json|\.probe-\d+|.+\.(conf|tmp))$/
+/** What kabuki creates before the metadata file. */
+const earlyEntry = /^(explore|logs|pki|disks|kubeconfig|control\.sock|addresses\.json|\.probe-\d+|.+\.(conf|tmp))$/
 const writableByAll = 0o002
 const sticky = 0o1000
 const probeTimeoutMs = 2_000
@@ -131,7 +131,8 @@ function restrictPermissions(dataDir: string): void {
 function restrictAccessList(dataDir: string): void {
   if (!needsAccessList(dataDir)) return
   const names = fs.readdirSync(dataDir)
-  const isOwn = names.includes(metadataFile) || names.every(name => earlyEntry.test(name))
+  const isOwn =
+    path.basename(dataDir) === path.basename(dataDirDefault) || names.includes(metadataFile) || names.every(name => earlyEntry.test(name))
   const reason = isOwn ? restrictToOwner(dataDir) : 'it has unrelated files, whose permissions must stay'
   if (reason !== undefined)
     throw new Error(

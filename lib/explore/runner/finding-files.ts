@@ -5,6 +5,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
+import { restrictToOwner } from '../../runtime/platform/index.js'
 import { hexOf, sha256, toPrintable } from '../../runtime/std/index.js'
 import { buildFindingTrace, type Finding } from '../analysis/index.js'
 
@@ -20,7 +21,9 @@ export function writeFindingFiles(
   const name = join(folder, `${finding.oracle}-${hexOf(sha256(finding.id)).slice(0, hashLength)}`)
   const [log, trace] = [`${name}.log`, `${name}.trace`]
   try {
-    writeFileSync(log, formatLog(finding), ownerOnly)
+    writeFileSync(log, '', ownerOnly)
+    restrictToOwner(log)
+    writeFileSync(log, formatLog(finding))
     writeFileSync(trace, buildFindingTrace(finding), ownerOnly)
     if (finding.manifests === undefined) return { log, trace }
     const [first, second] = finding.manifests

@@ -160,6 +160,13 @@ test('a pod resolves the name of a Service', { skip: wineFaults.udp }, async () 
   await responds('pods/lookup', /Succeeded/)
 })
 
+test('a stand-in container uses a volume, a port and exec', async () => {
+  await createPod('web', { image: 'nginx', volumeMounts, readinessProbe: { httpGet: { port: 80 } } }, { emptyDir: {} })
+  await responds('pods/web', /"ready":true/)
+  const script = 'cd /etc/app; curl -so File localhost; touch file; cat File'
+  assert.match(kabuki('kubectl', '--data-dir', 'my data', 'exec', 'web', '--', 'sh', '-c', script), /Welcome to nginx/)
+})
+
 test('a Node program follows the clock', async () => {
   const program = await cluster.run(['node', '-e', "console.log('set'); setTimeout(console.log, 600e3, 'due')"], { clock: true })
   await eventually(() => assert.match(program.log, /set/))

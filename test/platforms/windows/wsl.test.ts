@@ -21,6 +21,7 @@ t.test('a cluster runs on a drive without Unix sockets and modes', options, asyn
     kabuki up --detach --nodes 1; kabuki up; kabuki kubectl get nodes; kabuki down
     echo "left: [$(ls $TMPDIR .kabuki | grep -E '^kabuki-|sock')]"
     kabuki up --detach --data-dir .
+    mkdir -p other/.kabuki/notes; (cd other; kabuki up --data-dir .kabuki --nodes 0 -- echo the default directory is accepted)
     cat calls.log
     unset WSL_DISTRO_NAME
     kabuki up --data-dir shared --nodes 1 -- true`
@@ -30,6 +31,7 @@ t.test('a cluster runs on a drive without Unix sockets and modes', options, asyn
   })
   t.match(output, /no cluster is running.*already runs.*worker-1 +Ready.*^stopped\nleft: \[\]/ms)
   t.match(output, /^icacls \[\] \. \/inheritance:r \/grant:r \*S-1-5-21-7-1001:/m, 'the directory is made private while it is empty')
+  t.match(output, /^the default directory is accepted/m)
   t.match(output, /could read the cluster's keys in \. \(it has unrelated files/)
   t.strictSame(
     output.match(/\w+ ignores permissions/g),

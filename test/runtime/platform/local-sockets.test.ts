@@ -4,7 +4,12 @@ import * as net from 'node:net'
 import * as path from 'node:path'
 import { text } from 'node:stream/consumers'
 import t, { type Test } from 'tap'
-import { connectToLocalSocket, listenOnLocalSocket, makePrivateTempFolder } from '../../../lib/runtime/platform/index.js'
+import {
+  connectToLocalSocket,
+  listenOnLocalSocket,
+  listsWildcardListener,
+  makePrivateTempFolder
+} from '../../../lib/runtime/platform/index.js'
 
 /** The path is too long for a Unix socket, so every system uses an address file. */
 async function startGreeter(t: Test) {
@@ -37,4 +42,15 @@ t.test("a client rejects another program that listens on a dead server's address
   const impostor = net.createServer(socket => socket.on('error', () => undefined).pipe(socket)).listen(address)
   await t.rejects(connectToLocalSocket(file), { code: 'ECONNREFUSED' })
   impostor.close()
+})
+
+t.test("wildcard listeners are found in the output of Windows' netstat", async t => {
+  const rows = [
+    'TCP  0.0.0.0:445  0.0.0.0:0  ABHÖREN',
+    'TCP  [::]:80  [::]:0  ABHÖREN',
+    'TCP  127.0.0.1:81  0.0.0.0:0',
+    'UDP  0.0.0.0:53  *:*'
+  ]
+  const ports = [445, 44, 80, 81, 53].filter(port => listsWildcardListener(rows.join('\r\n  '), 'TCP', port))
+  t.strictSame(ports, [445, 80])
 })
