@@ -23,8 +23,9 @@ for await (const line of createInterface({ input: tests.stdout })) {
   if (line.startsWith('# { total: ')) isFinished = true
   const depth = (line.length - line.trimStart().length) >> 2
   const subtest = /^ *# Subtest: (.*)$/.exec(line)
-  const failure = /^ *not ok \d+ -? ?(.*?)( # time=.*)?$/.exec(line)
-  const [, skipped] = /^ *ok \d+ .*# SKIP ?(.*)$/.exec(line) ?? []
+  // tap still evaluates a skipped assertion, so its line can start with `not ok`.
+  const [, skipped] = /^ *(?:not )?ok \d+ .*# SKIP ?(.*)$/.exec(line) ?? []
+  const failure = skipped !== undefined ? null : /^ *not ok \d+ -? ?(.*?)( # time=.*)?$/.exec(line)
   if (skipped !== undefined && !byDesign.test(skipped)) missing.add(skipped)
   if (subtest !== null) {
     names.length = depth

@@ -52,8 +52,8 @@ jobs:
       matrix:
         os: [windows-latest, macos-latest]
     env:
-      # The Linux jobs run the tests that need these programs.
-      KABUKI_MAY_SKIP: ETCD|PROMETHEUS
+      # The Linux jobs run the tests that need these.
+      KABUKI_MAY_SKIP: ETCD|PROMETHEUS|^not root$
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
 import { skipUnlessLong } from '../long.js'
+import { skipUnlessUnixShell } from '../prerequisites.js'
 import { containerSkipReason } from './containers/host-requirements.js'
 import { startRegistry } from './containers/registry.js'
 
@@ -108,16 +109,12 @@ t.test('settled() times out while a client keeps writing', async t => {
   await t.rejects(cluster.settled({ quietMs: -1 }), /quietMs must be between 0 and 30000/)
 })
 
-t.test(
-  'settled() waits for a program whose child process is using the CPU',
-  { skip: process.platform !== 'linux' && 'only Linux reports the CPU activity of child processes' },
-  async t => {
-    const program = await cluster.run(['sh', '-c', '(i=0; while [ $i -lt 200000 ]; do i=$((i+1)); done; : > {dir}/done); sleep 600'])
-    t.teardown(() => program.stop())
-    await cluster.settled({ quietMs: 10 })
-    t.ok(existsSync(`${program.dir}/done`))
-  }
-)
+t.test('settled() waits for a program whose child process is using the CPU', { skip: skipUnlessUnixShell }, async t => {
+  const program = await cluster.run(['sh', '-c', '(i=0; while [ $i -lt 200000 ]; do i=$((i+1)); done; : > {dir}/done); sleep 600'])
+  t.teardown(() => program.stop())
+  await cluster.settled({ quietMs: 10 })
+  t.ok(existsSync(`${program.dir}/done`))
+})
 
 const skip = skipUnlessLong
 

@@ -1,8 +1,10 @@
 // Bundles a runner and its imports from source into one module, and applies a mutation while the files are loaded.
 
 import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { build, type Plugin } from 'esbuild'
+import { pathPattern } from '../../build/paths.js'
 import type { Mutation } from './mutation.js'
 import { runners } from './workloads.js'
 
@@ -31,8 +33,8 @@ export async function bundleRunner(runner: keyof typeof runners, outfile: string
     setup: ({ onLoad }) => {
       // The filters match only the mutated files, because esbuild calls back into this process for every match.
       for (const path of pendingFiles)
-        onLoad({ filter: new RegExp(`/${path.replaceAll('.', '\\.')}$`) }, ({ path: absolute }) => {
-          if (absolute !== root + path) return undefined
+        onLoad({ filter: pathPattern(`/${path.replaceAll('.', '[.]')}`) }, ({ path: absolute }) => {
+          if (absolute !== join(root, path)) return undefined
           pendingFiles.delete(path)
           return { contents: applyMutation(readFileSync(absolute, 'utf8'), path, change), loader: 'ts' }
         })

@@ -275,10 +275,10 @@ t.test('no operation can reach a file outside the volume', { skip: skipUnlessSym
 
 t.test('a move is rejected if the resulting path would be too deep for the host', async t => {
   const { files } = await open(folderOf(t))
-  for (const [top, levels] of [
-    ['a', '/n'.repeat(70)],
-    ['b', `/${'n'.repeat(250)}`.repeat(9)]
-  ]) {
+  // Paths have at most 4096 bytes on Linux, and 1024 on macOS. On Windows, the limit on depth applies first.
+  const longNames = { linux: 9, darwin: 2 }[process.platform]
+  const paths = { a: '/n'.repeat(70), ...(longNames && { b: `/${'n'.repeat(250)}`.repeat(longNames) }) }
+  for (const [top, levels] of Object.entries(paths)) {
     for (const item of ['1', '2']) await files.mkdir(`/${top}${item}${levels}`, { recursive: true })
     await t.rejects(files.mv(`/${top}1`, `/${top}2${levels}/in`), { code: 'ENAMETOOLONG' })
   }

@@ -11,11 +11,12 @@ import { isHostAddress } from '../../../lib/io/network/host-addresses.js'
 import type { Destination, SocketAddress } from '../../../lib/io/sockets/index.js'
 import { loadSockets } from '../../../lib/io/sockets/node/port.js'
 import { endpointAt } from '../../../lib/kubernetes/network/index.js'
+import { skipUnlessLoopbackRange } from '../../prerequisites.js'
 import { PortHarness } from '../port-harness.js'
 
 const claimed = await claimAddresses({ dataDir: t.testdir(), startAt: (process.pid % 89) / 89 })
 t.teardown(() => claimed.release())
-const skip = claimed.loopback === 'one' && 'this system has only 127.0.0.1'
+const skip = claimed.loopback === 'one' && (skipUnlessLoopbackRange || 'this system has only 127.0.0.1')
 const net = `127.${claimed.podOctet}.1`
 const [node, pod] = [`${net}.1`, `${net}.5`]
 const timeoutMs = 60_000

@@ -7,10 +7,10 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import t, { type Test } from 'tap'
 import { ClusterRuntime, freePort } from '../../../lib/cluster/index.js'
-import { ports } from '../../../lib/cluster/io-port-adapters.js'
 import type { ApiRef } from '../../../lib/kubernetes/client/index.js'
 import type { Container, Pod } from '../../../lib/kubernetes/kinds/index.js'
 import { ask, type Context, type Flow, open, type Ref } from '../../../lib/runtime/actor/index.js'
+import { skipUnlessLoopbackRange } from '../../prerequisites.js'
 import type { TestDriverProtocol } from './actor-catalog.js'
 
 const podPrefix = `127.${200 + (process.pid % 50)}.7` // The prefix depends on the PID, because other test files may run in parallel.
@@ -142,7 +142,7 @@ const fetchText = (host: string, port: number, path: string): Promise<string> =>
     sent.end()
   })
 
-const skip = 'shell' in ports ? false : 'this host has no shell port'
+const skip = skipUnlessLoopbackRange
 
 t.test('a node runs pods on real worker threads', { skip }, async t => {
   const node = await TestNode.start(t.testdir())

@@ -7,6 +7,7 @@ import { routeOptionsOf, unsupportedAnnotations } from '../../../lib/kubernetes/
 import { buildRoutes } from '../../../lib/kubernetes/controllers/ingress/routes.js'
 import { verifyPassword } from '../../../lib/kubernetes/network/ingress-router/node/htpasswd.js'
 import { PortHarness } from '../../io/port-harness.js'
+import { skipUnlessLoopbackRange } from '../../prerequisites.js'
 
 t.test('passwords are verified against htpasswd hashes', async t => {
   // These are the examples from Apache's documentation of its password formats.
@@ -20,7 +21,7 @@ t.test('passwords are verified against htpasswd hashes', async t => {
 
 const claimed = await claimAddresses({ dataDir: t.testdir(), startAt: (process.pid % 97) / 97 })
 t.teardown(() => claimed.release())
-const skip = claimed.loopback === 'one' && 'this system has only 127.0.0.1'
+const skip = claimed.loopback === 'one' && (skipUnlessLoopbackRange || 'this system has only 127.0.0.1')
 const address = `127.${claimed.podOctet}.255.1`
 
 /** Starts a backend that responds with its name and the request's Host and X-Forwarded-Prefix headers. It never responds to `/slow`. */

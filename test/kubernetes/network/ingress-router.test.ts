@@ -6,10 +6,11 @@ import * as net from 'node:net'
 import t from 'tap'
 import { claimAddresses } from '../../../lib/cluster/loopback-ranges.js'
 import { PortHarness } from '../../io/port-harness.js'
+import { skipUnlessLoopbackRange } from '../../prerequisites.js'
 
 const claimed = await claimAddresses({ dataDir: t.testdir(), startAt: (process.pid % 83) / 83 })
 t.teardown(() => claimed.release())
-const skip = claimed.loopback === 'one' && 'this system has only 127.0.0.1'
+const skip = claimed.loopback === 'one' && (skipUnlessLoopbackRange || 'this system has only 127.0.0.1')
 const address = `127.${claimed.podOctet}.255.1`
 
 /** The request line and body of every request that a backend has received. */

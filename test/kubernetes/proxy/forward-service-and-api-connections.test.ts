@@ -7,10 +7,11 @@ import { claimAddresses } from '../../../lib/cluster/loopback-ranges.js'
 import { loadSockets } from '../../../lib/io/sockets/node/port.js'
 import type { AnyActor } from '../../../lib/runtime/actor/index.js'
 import { PortHarness } from '../../io/port-harness.js'
+import { skipUnlessLoopbackRange } from '../../prerequisites.js'
 
 const claimed = await claimAddresses({ dataDir: t.testdir(), startAt: (process.pid % 97) / 97 })
 t.teardown(() => claimed.release())
-const skip = claimed.loopback === 'one' && 'this system has only 127.0.0.1'
+const skip = claimed.loopback === 'one' && (skipUnlessLoopbackRange || 'this system has only 127.0.0.1')
 const [podPrefix, servicePrefix] = [`127.${claimed.podOctet}`, `127.${claimed.serviceOctet}`]
 
 const nodes = [1, 2].map(node => ({ machine: `worker-${node}`, prefix: `${podPrefix}.${node}`, proxy: `worker-${node}/kube-proxy` }))
