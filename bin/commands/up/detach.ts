@@ -52,7 +52,7 @@ export async function detach(options: UpOptions): Promise<void> {
   const ended = new Promise<undefined>(resolve => child.on('exit', () => resolve(undefined)))
   const stopped = new Promise<undefined>(resolve => signal.addEventListener('abort', () => resolve(undefined)))
   const ready = await Promise.race([waitUntilReady(child, dataDir), ended, stopped])
-  for (const line of readLogLines(log, logOffset)) if (/^ *(upgrading|note:) /.test(line)) writeError(`${line.trim()}\n`)
+  for (const line of readLogLines(log, logOffset)) if (line.trim().startsWith('upgrading ')) writeError(`${line.trim()}\n`)
   if (ready === undefined) {
     if (hasSignals || !(await requestStop(child, dataDir))) child.kill()
     await ended
@@ -72,10 +72,11 @@ export async function detach(options: UpOptions): Promise<void> {
   }
   for (const line of readLogLines(log, logOffset)) if (line.startsWith('warning: ')) writeError(`${line}\n`)
   const portNotice = new URL(api).port === String(port) ? '' : `  port ${port} is taken: the API is on ${new URL(api).port}\n`
+  const notes = readLogLines(log, logOffset).flatMap(line => (line.trim().startsWith('note: ') ? `  ${line.trim()}\n` : []))
   printResult(
     options,
     connectionInfo,
-    portNotice + formatConnectionInfo(`kabuki is up in the background (pid ${pid})`, connectionInfo, options)
+    portNotice + notes.join('') + formatConnectionInfo(`kabuki is up in the background (pid ${pid})`, connectionInfo, options)
   )
   process.exit(0)
 }
