@@ -4,6 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type ClusterProcess, commandOfCheckout, warmUp, withCluster } from './cluster-process.js'
 import { credentialsOf, HttpLoad } from './http-load.js'
+import { hasKwok, withKwok } from './kwok-cluster.js'
 import { peakResidentBytes, residentBytes } from './process-usage.js'
 import { type Measurement, measureInRounds, type Scenario } from './scenario.js'
 
@@ -14,9 +15,11 @@ const settleMs = 30_000
 const measureMs = 30_000
 const path = '/apis/apps/v1/namespaces/default/deployments'
 
+type MeasuredCluster = Pick<ClusterProcess, 'kubeconfig' | 'cpuMs'>
+
 export const nodes: Scenario = {
   name: 'nodes',
-  description: `1,000 simulated nodes until all are Ready; a Deployment of ${podsPerNode} pods a node until all run; then nothing. Median of ${rounds} clusters, and with --long one of 5,000 nodes; peer: the checkout of --against`,
+  description: `1,000 simulated nodes until all are Ready; a Deployment of ${podsPerNode} pods a node until all run; then nothing. Median of ${rounds} clusters, and with --long one of 5,000 nodes; peer: the checkout of --against, or else one run of kwok`,
   targets: [
     { measurement: 'start to ready', at: 'most', value: 20 },
     { measurement: 'pods running', at: 'most', value: 30 },
@@ -30,7 +33,7 @@ export const nodes: Scenario = {
   ],
   async run({ long, against }) {
     await warmUp()
-    const theirs = against === undefined ? undefined : () => measure(1000, false, commandOfCheckout(against))
+    const theirs = against === undefined ? measureKwokOnce : () => measure(1000, false, commandOfCheckout(against))
     const measurements = await measureInRounds(rounds, round => measure(1000, round === 0), theirs)
     if (!long) return measurements
     const large = await measure(5000, true)
@@ -43,21 +46,35 @@ export const nodes: Scenario = {
 /** If `includesIdle` is set, the cluster is also measured while idle, which takes a minute. */
 function measure(count: number, includesIdle: boolean, command?: string): Promise<Measurement[]> {
   const use = async (cluster: ClusterProcess): Promise<Measurement[]> => {
-    const [startCpuMs, bytes] = [cluster.cpuMs(), residentBytes(cluster.pid)]
-    const pods = await deployAndWait(cluster, count * podsPerNode)
-    const costs: Measurement[] = [
-      { name: 'start to ready', unit: 's', value: cluster.readyMs / 1e3, also: { cpuUs: startCpuMs * 1e3 } },
-      { name: 'memory', unit: 'MB resident', value: bytes / 1e6 },
-      pods,
-      { name: 'processor time a pod', unit: 'µs', value: ((cluster.cpuMs() - startCpuMs) * 1e3) / (count * podsPerNode) },
-      { name: 'peak memory', unit: 'MB resident', value: peakResidentBytes(cluster.pid) / 1e6 }
-    ]
     return [
-      ...costs.map((measurement): Measurement => ({ ...measurement, isCost: true })),
+      { name: 'start to ready', unit: 's', value: cluster.readyMs / 1e3, isCost: true, also: { cpuUs: cluster.cpuMs() * 1e3 } },
+      ...(await measureRollout(cluster, [cluster.pid], count * podsPerNode)),
       ...(includesIdle ? await measureIdle(cluster) : [])
     ]
   }
   return withCluster(['--runtime', 'simulated', '--nodes', String(count)], use, command)
+}
+
+/** kwok takes several minutes, so it runs only in the second round. */
+async function measureKwokOnce(round: number): Promise<Measurement[]> {
+  if (round !== 1) return []
+  if (hasKwok()) return withKwok(1000, cluster => measureRollout(cluster, cluster.pids, 1000 * podsPerNode))
+  console.log(
+    'There is no peer. It needs etcd, the Kubernetes servers and kwok on the PATH:\n  go install sigs.k8s.io/kwok/cmd/kwok@v0.8.0'
+  )
+  return []
+}
+
+async function measureRollout(cluster: MeasuredCluster, pids: readonly number[], replicas: number): Promise<Measurement[]> {
+  const totalMb = (bytesOf: (pid: number) => number): number => pids.reduce((sum, pid) => sum + bytesOf(pid), 0) / 1e6
+  const startCpuMs = cluster.cpuMs()
+  const costs: Measurement[] = [
+    { name: 'memory', unit: 'MB resident', value: totalMb(residentBytes) },
+    await deployAndWait(cluster, replicas),
+    { name: 'processor time a pod', unit: 'µs', value: ((cluster.cpuMs() - startCpuMs) * 1e3) / replicas },
+    { name: 'peak memory', unit: 'MB resident', value: totalMb(peakResidentBytes) }
+  ]
+  return costs.map(measurement => ({ ...measurement, isCost: true }))
 }
 
 async function measureIdle(cluster: ClusterProcess): Promise<Measurement[]> {
@@ -70,7 +87,7 @@ async function measureIdle(cluster: ClusterProcess): Promise<Measurement[]> {
   ]
 }
 
-export async function deployAndWait(cluster: ClusterProcess, replicas: number, name = 'web', pollMs = 250): Promise<Measurement> {
+export async function deployAndWait(cluster: MeasuredCluster, replicas: number, name = 'web', pollMs = 250): Promise<Measurement> {
   const load = new HttpLoad(credentialsOf(cluster.kubeconfig), 1)
   const labels = { app: name }
   const template = { metadata: { labels }, spec: { containers: [{ name: 'web', image: 'nginx' }] } }

@@ -86,11 +86,15 @@ export class UpstreamControlPlane {
     }
   }
 
-  /** Total CPU time of the processes that are still running. */
+  /** The processes that are still running. */
+  get pids(): number[] {
+    return this.#children.flatMap(({ pid, exitCode, signalCode }) =>
+      pid === undefined || exitCode !== null || signalCode !== null ? [] : pid
+    )
+  }
+
   cpuMs(): number {
-    return this.#children.reduce((sum, { pid, exitCode, signalCode }) => {
-      return pid === undefined || exitCode !== null || signalCode !== null ? sum : sum + processCpuMs(pid)
-    }, 0)
+    return this.pids.reduce((sum, pid) => sum + processCpuMs(pid), 0)
   }
 
   signal(signal: NodeJS.Signals): void {
@@ -102,6 +106,11 @@ export class UpstreamControlPlane {
     const child = startScheduler(this.kubeconfig)
     this.#children.push(child)
     return child
+  }
+
+  /** Starts a program that takes `--kubeconfig`. It counts as part of the control plane, and `stop` kills it. */
+  startClient(program: string, options: readonly string[], env: NodeJS.ProcessEnv): void {
+    this.#children.push(spawn(program, [`--kubeconfig=${this.kubeconfig}`, ...options], { env, stdio: 'ignore' }))
   }
 
   async stop(): Promise<void> {
