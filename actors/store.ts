@@ -42,6 +42,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
   name: 'store',
   ports: [disk, cryptoPort],
   mailboxMax: 100_000,
+  backgroundTimers: ['wake', 'commitNotifications'] satisfies MemberTimer[],
 
   init(ctx, config) {
     const state: StoreState = { config, peers: new PeerMonitor(), member: undefined, hasLostData: false }

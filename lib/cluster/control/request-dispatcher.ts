@@ -204,6 +204,8 @@ async function moveClock(cluster: ControlledCluster, { advanceMs, stepMs, scale 
   if (stepMs !== undefined && !(stepMs > 0)) throw new Error('the clock step must be greater than 0')
   if ((scale ?? 1) !== 1 || (advanceMs ?? 0) > 0) await cluster.beforeClockMoves()
   if (scale !== undefined) await runtime.setClockScale(scale)
+  // Some controllers start after a delay in real time, and would miss the time that is about to pass.
+  if ((advanceMs ?? 0) > 0) await runtime.skipDelays(0)
   if (advanceMs !== undefined && advanceMs > 0 && followers?.hasFollowers)
     await followers.skip({ ms: advanceMs, stepMsMax: stepMs ?? 1_000 })
   else if (advanceMs !== undefined) await runtime.advanceClock(advanceMs, stepMs)

@@ -238,6 +238,8 @@ export interface Actor<P extends Protocol<P>, A, S, T extends string = never> {
   readonly guarded?: true
   /** The capacity of the mailbox. When it is full, an `ask` is rejected with `overloaded` and a `tell` becomes a dead letter. */
   readonly mailboxMax?: number
+  /** The short timers on the real clock that run even in an idle cluster. An advance of the cluster clock does not wait for them. */
+  readonly backgroundTimers?: readonly string[]
   /** The kinds of port that the actor uses. The host loads them before it starts the actor. */
   readonly ports?: readonly PortKind<any>[]
 }

@@ -89,6 +89,7 @@ export interface AnyActor {
   readonly stopping?: (ctx: any, state: any, reason: string) => void
   readonly guarded?: true
   readonly mailboxMax?: number
+  readonly backgroundTimers?: readonly string[]
   readonly ports?: readonly { readonly name: string }[]
 }
 

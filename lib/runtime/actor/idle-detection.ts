@@ -28,6 +28,8 @@ export interface Activity {
 const briefWaitMsMax = 500
 /** An I/O port that has not replied within this time is assumed to be waiting for something outside the cluster. */
 const portWaitMsMax = 1_000
+/** This includes most retries, but not the periodic renewals of leader elections. */
+const retryWaitMsMax = 1_000
 
 export class ActivityInspector {
   readonly #host: Clocks
@@ -60,6 +62,23 @@ export class ActivityInspector {
       for (const delay of cell.delays()) if (first === undefined || delay.inMs < first.inMs) first = delay
     }
     return { isMoving: false, waits, delay: first && { inMs: first.inMs, isSkippable: first.skip !== undefined } }
+  }
+
+  /** Whether an actor waits for something that takes real time: a save, a reply, or a short timer such as that of a retry. */
+  get needsRealTime(): boolean {
+    for (const { cell, paused, blockedEffects } of this.#actors.values()) {
+      if (paused) continue
+      if (blockedEffects !== undefined) return true
+      for (const wait of cell.waits.on('real')) if (mayEndSoon(wait) && !cell.actor.backgroundTimers?.includes(wait.name)) return true
+    }
+    return false
+  }
+
+  /** The total number of turns of the open I/O ports. */
+  get portTurns(): number {
+    let total = 0
+    for (const { cell, turns } of this.#actors.values()) if (isPort(cell.address)) total += turns
+    return total
   }
 
   /** Skips all skippable delays that would end within `withinMs`. Call this only between turns. */
@@ -107,3 +126,6 @@ function briefWaitMsOf({ kind, clock, delayMs, atMs, to }: Wait, nowMs: number):
   if (kind === 'ask' || kind === 'open') return isPort(to) && nowMs - (atMs - delayMs) < portWaitMsMax ? 0 : undefined
   return delayMs <= briefWaitMsMax && (kind === 'sleep' || (kind === 'timer' && clock === 'real')) ? delayMs : undefined
 }
+
+const mayEndSoon = ({ kind, delayMs }: Wait): boolean =>
+  kind === 'ask' || kind === 'open' || ((kind === 'sleep' || kind === 'timer') && delayMs <= retryWaitMsMax)

@@ -91,6 +91,11 @@ export class Waits {
     return [...this.#due.real.members, ...this.#due.cluster.members]
   }
 
+  /** Like `all`, for one clock. */
+  on(clock: Clock): readonly Wait[] {
+    return selectByClock(this.#due, clock).members
+  }
+
   /** Returns the skippable delays that flows are waiting in. */
   delays(): Delay[] {
     const heap = this.#due.cluster

@@ -80,12 +80,13 @@ export interface ThreadReport {
  * The size of the control block, an array of 32-bit words that each thread shares with the main thread. The slot
  * constants below index it.
  */
-export const controlBytes = 32
+export const controlBytes = 40
 export const pauseSlot = 0 // The main thread writes 1 here to pause the thread before its next turn, or 2 to make it exit.
 export const parkedSlot = 1 // This word is 1 while the thread is paused.
 export const turnCountSlot = 2 // The number of turns started, modulo 2^32.
 export const busySlot = 3 // This word is 1 while the thread is running a batch of turns.
 export const exitReasonSlot = 4 // The reason why the thread exited, as an index into `threadExitReasons`.
+export const stepStatusOffset = 20 // The remaining bytes hold the thread's `StepStatus`.
 
 export const threadExitReasons = ['', 'empty', 'memory', 'killed'] as const
 export type ThreadExitReason = Exclude<(typeof threadExitReasons)[number], ''>

@@ -89,11 +89,7 @@ export class Runtime implements ThreadDirectory {
     this.clock.set(options.clusterMs ?? Date.now(), options.scale ?? 1)
     this.archive = options.isTraced === true ? new TraceArchive(() => this.#main.tracer?.nowUs() ?? 0) : undefined
     this.outages = new PowerOutages(this.where, this.facts, this.archive)
-    this.#clockController = new ClockController(this.clock, {
-      turns: () => this.where.turns,
-      clockMoved: () => this.#callAllThreads(handle => handle.remote.clockMoved()),
-      onChange: () => this.archive?.clock(this.clock)
-    })
+    this.#clockController = new ClockController(this.clock, this.where, () => this.archive?.clock(this.clock))
     this.#watchdog = new Watchdog(options.hungAfterMs ?? 10_000, name => void this.killThread(name, 'hung'))
   }
 

@@ -20,6 +20,7 @@ import {
 import { type Random, seededRandom } from '../std/index.js'
 import { TurnGuard } from './check-pause-exit-and-memory.js'
 import type { ClusterClock } from './clocks/cluster-clock.js'
+import { StepStatus } from './clocks/step-status.js'
 import { WakeupTimer } from './clocks/wakeup-timer.js'
 import {
   busySlot,
@@ -62,6 +63,7 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
   readonly #spinWait = new SpinWait()
   readonly #wakeupTimer: WakeupTimer
   readonly #guard: TurnGuard
+  readonly #stepStatus: StepStatus
   readonly #lastClockReading: Float64Array
   readonly #hasIncoming = (): boolean => this.#network.hasIncoming
   #maySpin: boolean
@@ -82,6 +84,7 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
     )
     this.#maySpin = options.maySpin
     this.#guard = new TurnGuard(options)
+    this.#stepStatus = new StepStatus(options.control)
     this.#network = new ThreadNetwork(options, this)
     this.#wakeupTimer = new WakeupTimer(options.clock, () => this.#schedule())
     this.tracer =
@@ -194,6 +197,7 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
 
   async start({ address, actor: name, args, parent }: SpawnRequest): Promise<string | undefined> {
     this.#startupBuffer.expect(address)
+    this.#stepStatus.publishRunning()
     let exitReason: string | undefined
     try {
       const actor = await this.#options.load(name)
@@ -311,8 +315,7 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
   // Network events ----------------------------------------------------------------------------------
 
   received(envelopes: Envelope[]): void {
-    this.#isInBatch = true
-    this.#control[busySlot] = 1
+    this.#beginBatch()
     if (this.#maySpin) this.#spinWait.recordArrival()
     const { dispatcher } = this
     if (this.#startupBuffer.isEmpty) for (const envelope of envelopes) dispatcher.deliver(envelope)
@@ -356,6 +359,7 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
   #schedule(): void {
     if (this.#isTickScheduled) return
     this.#isTickScheduled = true
+    this.#stepStatus.publishRunning()
     setImmediate(this.#tick)
   }
 
@@ -379,10 +383,15 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
   }
 
   #runBatch(turns: () => void): void {
-    this.#isInBatch = true
-    this.#control[busySlot] = 1
+    this.#beginBatch()
     turns()
     this.#finishBatch()
+  }
+
+  #beginBatch(): void {
+    this.#isInBatch = true
+    this.#control[busySlot] = 1
+    this.#stepStatus.publishRunning()
   }
 
   #finishBatch(deferFlush = false): void {
@@ -393,6 +402,7 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
     this.#control[busySlot] = 0
     if (dispatcher.runnable || deferFlush) this.#schedule()
     this.#wakeupTimer.set(dispatcher.dueMs('real'), dispatcher.dueMs('cluster'))
+    if (!this.#isTickScheduled) this.#stepStatus.publishDone(dispatcher, !this.#startupBuffer.isEmpty || !this.#network.isIdle)
     // Defer the exit so that a pending call from the main thread gets its response first.
     if (this.#isEmpty) setImmediate(() => this.#isEmpty && this.#options.exit('empty'))
   }

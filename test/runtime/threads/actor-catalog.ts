@@ -39,6 +39,8 @@ export interface MisbehavingProtocol {
   pester(to: string): void
   /** Logs the cluster time every `everyMs` of cluster time. */
   tick(everyMs: number): void
+  /** Every ten seconds of cluster time, asks `to` several times in sequence, and logs how far the clock was advanced meanwhile. */
+  heartbeat(to: string): void
 }
 
 export interface TraceReaderProtocol {
@@ -107,6 +109,17 @@ const trouble: Actor<MisbehavingProtocol, void, State> = {
         }
       }
       ctx.run(askForever())
+    },
+    heartbeat(ctx, _state, to) {
+      function* beating(): Flow<void> {
+        for (;;) {
+          yield* sleep('cluster', 10_000)
+          const offsetMs = ctx.clusterMs - ctx.nowMs
+          for (let count = 0; count < 3; count++) yield* ask(to as Ref<MisbehavingProtocol>, 60_000, 'count')
+          ctx.log('heartbeat', { advancedMs: ctx.clusterMs - ctx.nowMs - offsetMs })
+        }
+      }
+      ctx.run(beating())
     },
     tick(ctx, _state, everyMs) {
       function* ticking(): Flow<void> {

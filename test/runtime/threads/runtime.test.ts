@@ -299,6 +299,23 @@ test('cluster time can be scaled and advanced in small steps, and never runs bac
   t.pass('a pause does not block the clock, even if it begins during an advance')
 })
 
+test('a step of the clock waits for the messages that its timers cause', async (t, h) => {
+  await h.start(a, 'trouble')
+  await h.start(b, 'trouble')
+  await h.runtime.call(a as Ref<MisbehavingProtocol>, timeoutMs, 'heartbeat', b)
+  await h.runtime.advanceClock(200_000, 10_000)
+  const stepsDuring = linesOf(h, a, 'heartbeat').map(({ fields }) => Math.abs(Math.round((fields.advancedMs as number) / 10_000)))
+  t.strictSame(stepsDuring, Array(20).fill(0))
+})
+
+test('a timer fires on time after an advance that ended shortly before it', async (t, h) => {
+  await h.start(a, 'trouble')
+  await h.runtime.call(a as Ref<MisbehavingProtocol>, timeoutMs, 'tick', 3_600_000)
+  await h.runtime.advanceClock(3_599_700, 600_000)
+  await h.until('the timer fires', () => linesOf(h, a, 'tick').length > 0)
+  t.equal(linesOf(h, a, 'tick').length, 1)
+})
+
 test('a cut link drops messages in one direction, and a slow link delays them in order', async (t, h) => {
   await h.start(a)
   await h.start(b)

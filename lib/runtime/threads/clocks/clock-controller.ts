@@ -1,27 +1,23 @@
 // Changes the cluster clock. Changes are serialized, so that all threads have seen one before the next is made.
 
+import type { ThreadHandle } from '../main/thread-handle.js'
+import type { ThreadRegistry } from '../main/thread-registry.js'
 import type { ClusterClock } from './cluster-clock.js'
-import { waitUntilIdle } from './wait-until-idle.js'
+import { fireDueTimers, stepAndWaitUntilIdle } from './wait-until-idle.js'
 
 const stepMsDefault = 1000
 
-export interface ClockControllerHooks {
-  /** Returns the total number of turns that all threads have started. */
-  readonly turns: () => number
-  /** Makes every thread fire the timers that have become due, and resolves when all have done so. */
-  readonly clockMoved: () => Promise<void>
-  /** Called as soon as the clock's time or speed has changed. */
-  readonly onChange: () => void
-}
-
 export class ClockController {
   readonly #clock: ClusterClock
-  readonly #threads: ClockControllerHooks
+  readonly #registry: ThreadRegistry
+  readonly #onChange: () => void
   #pendingChanges: Promise<unknown> = Promise.resolve()
 
-  constructor(clock: ClusterClock, threads: ClockControllerHooks) {
+  /** `onChange` is called as soon as the clock's time or speed has changed. */
+  constructor(clock: ClusterClock, registry: ThreadRegistry, onChange: () => void) {
     this.#clock = clock
-    this.#threads = threads
+    this.#registry = registry
+    this.#onChange = onChange
   }
 
   setScale(scale: number): Promise<void> {
@@ -32,24 +28,35 @@ export class ClockController {
   async advance(byMs: number, stepMs = stepMsDefault): Promise<void> {
     if (!(byMs >= 0)) throw new RangeError(`cluster time never runs backwards: it cannot be advanced by ${byMs} ms`)
     for (let remainingMs = byMs; remainingMs > 0; remainingMs -= stepMs) {
-      const step = Math.min(remainingMs, stepMs)
-      const turnsBefore = this.#threads.turns()
-      await this.#applyChange(() => this.#clock.set(this.#clock.nowMs() + step, this.#clock.scale))
-      await waitUntilIdle(this.#threads.turns, turnsBefore, this.#threads.clockMoved)
+      const move = (): void => this.#clock.set(this.#clock.nowMs() + Math.min(remainingMs, stepMs), this.#clock.scale)
+      await stepAndWaitUntilIdle(this.#registry, () => this.#applyChange(move, () => this.#observeThreads(remainingMs <= stepMs)))
     }
+    for (const { stepStatus } of this.#registry.threads) stepStatus.isObserved = false
   }
 
   /** Moves the clock backwards. Pending timers keep their durations. */
   async setBack(byMs: number): Promise<void> {
     await this.#applyChange(() => this.#clock.setBack(byMs))
-    this.#threads.onChange() // Notify again, because this thread's clock only reflects the change once the threads have applied it.
+    this.#onChange() // Notify again, because this thread's clock only reflects the change once the threads have applied it.
   }
 
-  #applyChange(change: () => void): Promise<void> {
+  /**
+   * Asks all threads to publish their status, and returns those that this step must wake. The last step wakes all,
+   * because each has to work out again when its next timer is due in real time.
+   */
+  #observeThreads(isLastStep: boolean): readonly ThreadHandle[] {
+    const { threads } = this.#registry
+    const nowMs = this.#clock.nowMs()
+    const toWake = isLastStep ? threads : threads.filter(({ stepStatus }) => stepStatus.mayBeDue(nowMs))
+    for (const { stepStatus } of threads) stepStatus.isObserved = true
+    return toWake
+  }
+
+  #applyChange(change: () => void, threadsToWake = () => this.#registry.threads): Promise<void> {
     const moved = this.#pendingChanges.then(() => {
       change()
-      this.#threads.onChange()
-      return this.#threads.clockMoved()
+      this.#onChange()
+      return fireDueTimers(threadsToWake())
     })
     this.#pendingChanges = moved.catch(() => undefined)
     return moved

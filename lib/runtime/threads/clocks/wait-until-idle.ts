@@ -3,24 +3,58 @@
 // Without this wait, a minute of cluster time would pass before a heartbeat could be stored, and healthy nodes would
 // appear unresponsive.
 //
-// Each thread publishes how many turns it has started. If the total does not change for `idleMs`, only timers are
-// assumed to be pending. On a busy computer a thread may just be starved of CPU, so every thread must also respond to a
-// call. This is a heuristic. Timers on the real clock cause turns too, so the wait ends after `pollsMax` polls.
+// As long as actors only exchange messages, shared memory shows exactly when they are done (`step-status.ts`). It does
+// not show what sockets, other programs and retries will cause. A step that involves them ends by a heuristic: no turn
+// has started for `quietMs`, and every thread has responded to a call, so none is just starved of CPU. A cluster under
+// load is never idle, so both waits are bounded.
 
-import { setTimeout as sleep } from 'node:timers/promises'
+import { setImmediate as nextIteration, setTimeout as sleep } from 'node:timers/promises'
+import type { ThreadHandle } from '../main/thread-handle.js'
+import type { ThreadRegistry } from '../main/thread-registry.js'
+import type { StepState } from './step-status.js'
 
-const idleMs = 4 // This must be longer than a save, because a store runs no turns while it syncs.
-const pollsMax = 12
+const runningPollMs = 1
+const runningPollsMax = 16
+const quietMs = 4
+const quietPollsMax = 12
+
+/** Makes the threads fire the timers that have become due, and resolves when all have done so. */
+export async function fireDueTimers(threads: readonly ThreadHandle[]): Promise<void> {
+  await Promise.all(threads.map(handle => handle.unlessPaused(thread => thread.clockMoved())))
+}
+
+/** Takes a step of the clock, and resolves when its consequences have finished. */
+export async function stepAndWaitUntilIdle(registry: ThreadRegistry, step: () => Promise<void>): Promise<void> {
+  const [turnsBefore, portTurnsBefore] = [registry.turns, countPortTurns(registry)]
+  await step()
+  await nextIteration() // The main thread must serve its own events even if the step woke no thread.
+  let state = stateOf(registry)
+  for (let polls = 0; state === 'running' && polls < runningPollsMax; polls++) {
+    await sleep(runningPollMs)
+    state = stateOf(registry)
+  }
+  if (state !== 'idle' || countPortTurns(registry) !== portTurnsBefore) await waitUntilQuiet(registry, turnsBefore)
+}
+
+const countPortTurns = ({ threads }: ThreadRegistry): number => threads.reduce((sum, { stepStatus }) => sum + stepStatus.portTurns, 0)
 
 /**
- * Resolves when the total number of turns stops changing, or immediately if the clock step caused none. `turnsBefore`
- * is the total before the step. `pingThreads` resolves once every thread has responded.
+ * Combines the states of the threads. They are not read at one instant, so a message could move to a thread that was
+ * read already. It is then either still in its link, or has started a turn.
  */
-export async function waitUntilIdle(countTurns: () => number, turnsBefore: number, pingThreads: () => Promise<unknown>): Promise<void> {
-  let last = turnsBefore
-  for (let polls = 0, current = countTurns(); current !== last && polls < pollsMax; polls++, current = countTurns()) {
-    last = current
-    await sleep(idleMs)
-    await pingThreads()
+function stateOf(registry: ThreadRegistry): StepState {
+  const turnsBefore = registry.turns
+  const threads = registry.threads.filter(({ paused }) => !paused)
+  const states = threads.map(({ ending, stepStatus }) => (ending ? 'waiting' : stepStatus.state))
+  if (states.includes('running') || threads.some(({ hasIncoming }) => hasIncoming) || registry.turns !== turnsBefore) return 'running'
+  return states.includes('waiting') ? 'waiting' : 'idle'
+}
+
+async function waitUntilQuiet(registry: ThreadRegistry, turnsBefore: number): Promise<void> {
+  await fireDueTimers(registry.threads)
+  for (let polls = 0, last = turnsBefore; registry.turns !== last && polls < quietPollsMax; polls++) {
+    last = registry.turns
+    await sleep(quietMs)
+    await fireDueTimers(registry.threads)
   }
 }

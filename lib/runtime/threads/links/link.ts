@@ -37,6 +37,10 @@ export interface LinkSide {
   readonly side: 0 | 1
 }
 
+/** Returns whether the link with this shared state holds a batch that `side` has not consumed yet. */
+export const hasUnconsumedBatch = (state: Int32Array, side: 0 | 1): boolean =>
+  Atomics.load(state, postedCountersOffset / 4 + 1 - side) !== Atomics.load(state, (1 - side) * 2)
+
 const isRejectable = ({ kind }: Envelope): boolean => kind === 'tell' || kind === 'ask' || kind === 'open'
 
 export interface LinkEvents {
@@ -61,6 +65,7 @@ export class Link {
   readonly #consumedByPeer: Int32Array // The counts of our batches and bytes that the peer has consumed.
   readonly #consumedHere: Int32Array // The counts of the peer's batches and bytes that we have consumed.
   readonly #posted: Int32Array // The number of batches that each side has posted.
+  readonly #state: Int32Array
   readonly #side: 0 | 1
   readonly #events: LinkEvents
   #outbox: Envelope[] = []
@@ -73,6 +78,7 @@ export class Link {
     this.#port = port
     this.#events = events
     this.#side = side
+    this.#state = new Int32Array(state)
     this.#posted = new Int32Array(state, postedCountersOffset, 2)
     this.#consumedByPeer = new Int32Array(state, side * 8, 2)
     this.#consumedHere = new Int32Array(state, (1 - side) * 8, 2)
@@ -113,7 +119,7 @@ export class Link {
 
   /** Whether the peer has posted a batch that this thread has not consumed yet. */
   get hasIncoming(): boolean {
-    return Atomics.load(this.#posted, 1 - this.#side) !== Atomics.load(this.#consumedHere, 0)
+    return hasUnconsumedBatch(this.#state, this.#side)
   }
 
   close(): void {

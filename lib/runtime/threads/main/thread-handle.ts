@@ -2,6 +2,7 @@
 // actors and its exit.
 
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads'
+import { StepStatus } from '../clocks/step-status.js'
 import {
   controlBytes,
   exitReasonSlot,
@@ -13,7 +14,7 @@ import {
   threadExitReasons,
   turnCountSlot
 } from '../control-protocol.js'
-import { linkStateBytes } from '../links/link.js'
+import { hasUnconsumedBatch, linkStateBytes } from '../links/link.js'
 import { createRemoteProxy, expose, withTransferredPort } from '../remote-calls.js'
 import type { HeapLimits } from '../runtime-options.js'
 import { withoutPreloads } from '../strip-preload-options.js'
@@ -40,7 +41,9 @@ export class ThreadHandle {
   readonly remote: ThreadControl
   readonly worker: Worker | undefined // This is undefined for the main thread.
   readonly actors = new Map<string, HostedActor>()
-  readonly links = new Set<number>() // The ordinals of the threads that this thread is linked to.
+  /** This thread's end of each link, by the ordinal of the thread at the other end. */
+  readonly links = new Map<number, { readonly state: Int32Array; readonly side: 0 | 1 }>()
+  readonly stepStatus: StepStatus
   /** Resolves once the thread has exited and the exit callback has run. */
   readonly ended: Promise<void>
   reason: string | undefined // The reason for the thread's exit, once it is known.
@@ -59,6 +62,7 @@ export class ThreadHandle {
     this.name = name
     this.control = control
     this.#controlWords = new Int32Array(control)
+    this.stepStatus = new StepStatus(control)
     this.remote = remote
     this.worker = worker
     this.ended = ended ?? new Promise(() => undefined)
@@ -124,6 +128,12 @@ export class ThreadHandle {
   /** The number of turns begun so far, modulo 2^32. */
   get turns(): number {
     return Atomics.load(this.#controlWords, turnCountSlot)
+  }
+
+  /** Whether another thread has sent messages that this one has not handled yet. */
+  get hasIncoming(): boolean {
+    for (const { state, side } of this.links.values()) if (hasUnconsumedBatch(state, side)) return true
+    return false
   }
 
   isPausedBy(source: PauseSource): boolean {
@@ -217,12 +227,11 @@ export class ThreadHandle {
 export function linkThreads(a: ThreadHandle, b: ThreadHandle): void {
   const { port1, port2 } = new MessageChannel()
   const state = new SharedArrayBuffer(linkStateBytes)
-  a.links.add(b.ordinal)
-  b.links.add(a.ordinal)
   for (const [from, to, port, side] of [
     [a, b, port1, 0],
     [b, a, port2, 1]
   ] as const) {
+    from.links.set(to.ordinal, { state: new Int32Array(state), side })
     const link = { port, state, side }
     const sent =
       from.worker === undefined ? from.remote.link(to.ordinal, link) : from.remote.link(to.ordinal, withTransferredPort(link, port))
