@@ -182,9 +182,9 @@ export class ApiClient {
 
   patch<T extends ApiObject>(resource: Resource<T>, target: ObjectName, patch: unknown, options: PatchOptions = {}): Flow<ApiResult<T>> {
     const type = options.type ?? 'merge'
-    const query = { ...this.#query(options), force: type === 'apply' ? options.force : undefined }
+    const query = Object.assign(this.#query(options), { force: type === 'apply' ? options.force : undefined })
     const path = resourcePath(resource, target, options.subresource) + formatQuery(query)
-    return this.#recordWrite(resource, target, options, this.call('PATCH', path, patch, { ...options, contentType: patchTypes[type] }))
+    return this.#recordWrite(resource, target, options, this.call('PATCH', path, patch, { contentType: patchTypes[type], ...options }))
   }
 
   /**

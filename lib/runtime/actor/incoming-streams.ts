@@ -44,9 +44,7 @@ export class IncomingStreams {
     const buffer = new ReceiveBuffer(producer, window)
     this.#streams.set(id, { buffer, reader: undefined })
     return {
-      *next(timeoutMs = 0): Flow<StreamBatch<unknown>> {
-        return yield { step: 'next', stream: id, timeoutMs }
-      },
+      next: (timeoutMs = 0) => nextBatch(id, timeoutMs),
       close: () => {
         if (!this.#streams.delete(id) || buffer.ended !== undefined) return
         this.#consumer.effects.push(this.#consumer.cancelEnvelope(producer, id))
@@ -139,4 +137,8 @@ export class IncomingStreams {
     const count = buffer.markReported()
     effects.push({ kind: 'credit', from, to: buffer.producer, life: incarnation, id, type: '', body: isIdle, count, stamp: 0 })
   }
+}
+
+function* nextBatch(stream: number, timeoutMs: number): Flow<StreamBatch<unknown>> {
+  return yield { step: 'next', stream, timeoutMs }
 }

@@ -29,32 +29,36 @@ import { type ApplyConfiguration, formatGroupVersionKind, readConfiguration } fr
 import { checkObject, type ExpectedType, expectedTypeOf, fieldValidationOf, isDryRun } from '../request/decoding.js'
 import { queryFlag } from '../request/request-info.js'
 import type { HttpReply, ResourceCall } from '../request/resource-request-and-response.js'
+import type { CurrentObject, UpdateDecision } from './guaranteed-update.js'
 import type { Registry } from './handler-dependencies.js'
 import { checkNames, decideUpdate, updateOrCreate } from './update.js'
 
 export function* apply(registry: Registry, call: ResourceCall): Flow<HttpReply> {
-  const { resource } = call
   const dryRun = isDryRun(call.query.all('dryRun'), 'PatchOptions')
-  const applier = new Applier(registry, call, expectedTypeOf(resource.kind))
+  const applier = new Applier(registry, call, expectedTypeOf(call.resource.kind))
   return yield* updateOrCreate(registry, call, dryRun, {
-    *change(found) {
-      const object = yield* applier.applyTo(found.object)
-      checkNames(call, object)
-      resource.kind.defaults(object)
-      return yield* decideUpdate(registry, call, object, found)
-    },
-    *create() {
-      const object = yield* applier.applyTo(undefined)
-      checkNames(call, object)
-      const { uid } = object.metadata
-      if (uid !== undefined && uid !== '') {
-        const message = `uid mismatch: the provided object specified uid ${uid}, and no existing object was found`
-        throw errors.conflict(resource.groupResource, call.target.name, message)
-      }
-      resource.kind.defaults(object)
-      return object
-    }
+    change: found => decideApply(registry, call, applier, found),
+    create: () => newAppliedObject(call, applier)
   })
+}
+
+function* decideApply(registry: Registry, call: ResourceCall, applier: Applier, found: CurrentObject): Flow<UpdateDecision> {
+  const object = yield* applier.applyTo(found.object)
+  checkNames(call, object)
+  call.resource.kind.defaults(object)
+  return yield* decideUpdate(registry, call, object, found)
+}
+
+function* newAppliedObject(call: ResourceCall, applier: Applier): Flow<ApiObject> {
+  const object = yield* applier.applyTo(undefined)
+  checkNames(call, object)
+  const { uid } = object.metadata
+  if (uid !== undefined && uid !== '') {
+    const message = `uid mismatch: the provided object specified uid ${uid}, and no existing object was found`
+    throw errors.conflict(call.resource.groupResource, call.target.name, message)
+  }
+  call.resource.kind.defaults(object)
+  return object
 }
 
 /** Holds one applied configuration and its field manager, and can apply it to any state of the object. */

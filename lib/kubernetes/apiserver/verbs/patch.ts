@@ -42,7 +42,7 @@ import {
 } from '../request/decoding.js'
 import { addWarnings, type HttpReply, type ResourceCall } from '../request/resource-request-and-response.js'
 import { entryReply } from './get-and-list.js'
-import { guaranteedUpdate } from './guaranteed-update.js'
+import { type CurrentObject, guaranteedUpdate, type UpdateDecision } from './guaranteed-update.js'
 import type { Registry } from './handler-dependencies.js'
 import { checkNames, decideUpdate } from './update.js'
 
@@ -61,17 +61,25 @@ export function* patch(registry: Registry, call: ResourceCall): Flow<HttpReply> 
   const dryRun = isDryRun(query.all('dryRun'), 'PatchOptions')
   const applyPatch = createPatchFunction(registry, call, expectedTypeOf(resource.kind))
   const warnings = new Set<string>()
-  const changed = yield* guaranteedUpdate(registry, call, dryRun, function* (found) {
-    const object = applyPatch(found.object, warnings)
-    addWarnings(call, [...warnings]) // Add the warnings first, so that a rejected request gets them too.
-    checkNames(call, object)
-    resource.kind.defaults(object)
-    resource.kind.defaultTimestamps?.(object, registry.ctx.clusterMs)
-    yield* trackFieldsOnUpdate(registry, call, object, found.object)
-    return yield* decideUpdate(registry, call, object, found)
-  })
+  const changed = yield* guaranteedUpdate(registry, call, dryRun, found => decidePatch(registry, call, applyPatch, warnings, found))
   if (changed === undefined) throw errors.notFound(resource.groupResource, target.name)
   return entryReply(registry, call, changed.entry)
+}
+
+function* decidePatch(
+  registry: Registry,
+  call: ResourceCall,
+  applyPatch: PatchFunction,
+  warnings: Set<string>,
+  found: CurrentObject
+): Flow<UpdateDecision> {
+  const object = applyPatch(found.object, warnings)
+  addWarnings(call, [...warnings]) // Add the warnings first, so that a rejected request gets them too.
+  checkNames(call, object)
+  call.resource.kind.defaults(object)
+  call.resource.kind.defaultTimestamps?.(object, registry.ctx.clusterMs)
+  yield* trackFieldsOnUpdate(registry, call, object, found.object)
+  return yield* decideUpdate(registry, call, object, found)
 }
 
 /** Returns a patched copy of the object. Unknown fields become warnings or errors, depending on the request's `fieldValidation`. */

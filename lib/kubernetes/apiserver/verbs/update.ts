@@ -44,12 +44,6 @@ export function* update(registry: Registry, call: ResourceCall): Flow<HttpReply>
   resource.kind.defaultTimestamps?.(object, registry.ctx.clusterMs)
   call.auditRecord?.recordRequestObject(object)
   dedupOwnerReferences(call, object)
-  function* replace(found: CurrentObject): Flow<UpdateDecision> {
-    checkUid(call, object, found.object)
-    const updated = cloneJson(object)
-    yield* trackFieldsOnUpdate(registry, call, updated, found.object)
-    return yield* decideUpdate(registry, call, updated, found)
-  }
   // biome-ignore lint/correctness/useYield: who makes an object may wait; this need not.
   function* create(): Flow<ApiObject> {
     checkUid(call, object, undefined)
@@ -57,7 +51,15 @@ export function* update(registry: Registry, call: ResourceCall): Flow<HttpReply>
     trackFieldsOnCreate(registry, call, created)
     return created
   }
-  return yield* updateOrCreate(registry, call, dryRun, { change: replace, ...(resource.kind.allowCreateOnUpdate && { create }) })
+  const change = (found: CurrentObject) => decideReplacement(registry, call, object, found)
+  return yield* updateOrCreate(registry, call, dryRun, { change, ...(resource.kind.allowCreateOnUpdate && { create }) })
+}
+
+function* decideReplacement(registry: Registry, call: ResourceCall, object: ApiObject, found: CurrentObject): Flow<UpdateDecision> {
+  checkUid(call, object, found.object)
+  const updated = cloneJson(object)
+  yield* trackFieldsOnUpdate(registry, call, updated, found.object)
+  return yield* decideUpdate(registry, call, updated, found)
 }
 
 export interface UpsertHandlers {

@@ -259,7 +259,7 @@ function defaultConstraints(pod: PodInfo, cluster: Cluster, defaults: readonly D
   if (defaults.length === 0) return []
   const selector = cluster.workloads.selectorFor(pod)
   if (selector === undefined) return []
-  return defaults.map(constraint => ({ ...constraint, selector, minDomains: 1, honorAffinity: true, honorTaints: false }))
+  return defaults.map(constraint => Object.assign({}, constraint, { selector, minDomains: 1, honorAffinity: true, honorTaints: false }))
 }
 
 /** Whether the pods on this node count under the constraint's `nodeAffinityPolicy` and `nodeTaintsPolicy`. */
