@@ -11,7 +11,10 @@ export interface ClockParams {
 const fineStepMs = 1_000
 const fineMsMax = 3_600_000
 const coarseSteps = 100
-const stepsPerCall = 50
+/** Each call wakes every thread, so calls grow while they are quick. They stay short enough to report progress and to stop. */
+const stepsPerCallMin = 50
+const stepsPerCallMax = 200
+const quickCallMsMax = 300
 
 /**
  * A duration of up to an hour advances in steps of one second, and a longer one in a hundred steps. If `onProgress`
@@ -24,10 +27,12 @@ export async function advanceClockInSteps<A>(
 ): Promise<A> {
   const stepMs = advanceMs <= fineMsMax ? fineStepMs : Math.ceil(advanceMs / coarseSteps)
   let remainingMs = advanceMs
-  for (;;) {
+  for (let stepsPerCall = stepsPerCallMin; ; ) {
+    const startMs = performance.now()
     const batchMs = Math.min(remainingMs, stepMs * stepsPerCall)
     const response = await callCluster({ advanceMs: batchMs, stepMs })
     remainingMs -= batchMs
     if (!onProgress(advanceMs - remainingMs) || remainingMs <= 0) return response
+    stepsPerCall = performance.now() - startMs <= quickCallMsMax ? Math.min(stepsPerCallMax, 2 * stepsPerCall) : stepsPerCallMin
   }
 }

@@ -402,7 +402,8 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
     this.#control[busySlot] = 0
     if (dispatcher.runnable || deferFlush) this.#schedule()
     this.#wakeupTimer.set(dispatcher.dueMs('real'), dispatcher.dueMs('cluster'))
-    if (!this.#isTickScheduled) this.#stepStatus.publishDone(dispatcher, !this.#startupBuffer.isEmpty || !this.#network.isIdle)
+    const isDone = !this.#isTickScheduled && this.#startupBuffer.isEmpty && !this.#network.isAwaitingRoute
+    if (isDone) this.#stepStatus.publishDone(dispatcher, !this.#network.isIdle)
     // Defer the exit so that a pending call from the main thread gets its response first.
     if (this.#isEmpty) setImmediate(() => this.#isEmpty && this.#options.exit('empty'))
   }

@@ -52,11 +52,11 @@ export class StepStatus {
   }
 
   /** Call this when the thread has sent its messages and has nothing to run. */
-  publishDone(dispatcher: Dispatcher, isHostWaiting: boolean): void {
+  publishDone(dispatcher: Dispatcher, hasDelayedMessages: boolean): void {
     if (!this.isObserved) return
     const { portTurns, needsRealTime } = dispatcher.activities
     this.#dueMs[0] = dispatcher.dueMs('cluster')
     Atomics.store(this.#words, portTurnsSlot, portTurns)
-    Atomics.store(this.#words, stateSlot, states.indexOf(isHostWaiting || needsRealTime ? 'waiting' : 'idle'))
+    Atomics.store(this.#words, stateSlot, states.indexOf(hasDelayedMessages || needsRealTime ? 'waiting' : 'idle'))
   }
 }

@@ -52,7 +52,8 @@ function stateOf(registry: ThreadRegistry): StepState {
 
 async function waitUntilQuiet(registry: ThreadRegistry, turnsBefore: number): Promise<void> {
   await fireDueTimers(registry.threads)
-  for (let polls = 0, last = turnsBefore; registry.turns !== last && polls < quietPollsMax; polls++) {
+  for (let polls = 0, last = turnsBefore; polls < quietPollsMax; polls++) {
+    if (registry.turns === last && stateOf(registry) !== 'running') return
     last = registry.turns
     await sleep(quietMs)
     await fireDueTimers(registry.threads)

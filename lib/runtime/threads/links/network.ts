@@ -60,10 +60,14 @@ export class ThreadNetwork implements LinkEvents {
     return this.#awaitingRoute.size === 0 && this.#faultyLinks?.isIdle !== false
   }
 
+  get isAwaitingRoute(): boolean {
+    return this.#awaitingRoute.size > 0
+  }
+
   /** Reports incoming and delayed outgoing messages as activity. Messages held by a cut link may wait forever, so they do not count. */
   get activity(): Pick<Activity, 'isMoving' | 'waits'> {
     const waits = (this.#faultyLinks?.delayedLinks ?? []).map(linkKey => ({ address: `the link ${linkKey}`, name: '', delayMs: 0 }))
-    return { isMoving: this.hasIncoming || this.#awaitingRoute.size > 0, waits }
+    return { isMoving: this.hasIncoming || this.isAwaitingRoute, waits }
   }
 
   /** While links have faults, this selects the envelopes that must go through `send` even if their receiver is in this thread. */
