@@ -375,7 +375,7 @@ test('stopping the runtime fails pending calls and stops all actors, including t
   await h.runtime.stop()
   t.notOk((await waiting).ok)
   t.hasStrict(
-    await h.runtime.call(misbehaving, timeoutMs, 'count'),
+    await h.runtime.call(misbehaving, 2 * timeoutMs, 'count'), // A later deadline needs a new timer.
     { ok: false, error: { code: 'unreachable' } },
     'calls after the stop fail too'
   )

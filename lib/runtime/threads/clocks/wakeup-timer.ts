@@ -16,6 +16,7 @@ export class WakeupTimer {
   #timer: NodeJS.Timeout | undefined
   #atMs = Number.POSITIVE_INFINITY
   #firedMs: number | undefined
+  #isStopped = false
 
   constructor(clock: ClusterClock, onFire: () => void) {
     this.#clock = clock
@@ -32,6 +33,7 @@ export class WakeupTimer {
     clearTimeout(this.#timer)
     this.#atMs = atMs
     this.#timer = setTimeout(this.fire, Math.min(Math.max(0, Math.ceil(atMs - now)), delayMsMax))
+    if (this.#isStopped) this.#timer.unref() // The timeout of a call after the stop must not keep the process alive.
   }
 
   /** Fires the timer immediately. */
@@ -52,6 +54,7 @@ export class WakeupTimer {
   }
 
   stop(): void {
+    this.#isStopped = true
     clearTimeout(this.#timer)
   }
 
