@@ -18,7 +18,7 @@ const upstreamServer = 'kube-apiserver'
 const logName = 'kube-apiserver.log'
 const portFirst = 33_000
 const portSpan = 1_000
-const readyTimeoutMs = 30_000
+const readyTimeoutMs = 180_000
 const pollMs = 50
 
 /** A limit in requests per second that is too high for any client to reach. */
