@@ -25,6 +25,7 @@ import { WakeupTimer } from './clocks/wakeup-timer.js'
 import {
   busySlot,
   type SpawnRequest,
+  stepStatusOffset,
   type ThreadControl,
   type ThreadDirectory,
   type ThreadReport,
@@ -84,7 +85,7 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
     )
     this.#maySpin = options.maySpin
     this.#guard = new TurnGuard(options)
-    this.#stepStatus = new StepStatus(options.control)
+    this.#stepStatus = new StepStatus(options.control, stepStatusOffset)
     this.#network = new ThreadNetwork(options, this)
     this.#wakeupTimer = new WakeupTimer(options.clock, () => this.#schedule())
     this.tracer =

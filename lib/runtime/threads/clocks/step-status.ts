@@ -4,7 +4,6 @@
 // At other times nothing is published, so a batch of turns pays only for reading one word.
 
 import type { Dispatcher } from '../../actor/index.js'
-import { stepStatusOffset } from '../control-protocol.js'
 
 /** A thread that is `waiting` has nothing to run now, but expects work that takes real time, such as a reply or a retry. */
 const states = ['running', 'waiting', 'idle'] as const
@@ -19,9 +18,9 @@ export class StepStatus {
   readonly #words: Int32Array
   readonly #dueMs: Float64Array
 
-  constructor(control: SharedArrayBuffer) {
-    this.#words = new Int32Array(control, stepStatusOffset, wordCount)
-    this.#dueMs = new Float64Array(control, stepStatusOffset + this.#words.byteLength, 1)
+  constructor(control: SharedArrayBuffer, offset: number) {
+    this.#words = new Int32Array(control, offset, wordCount)
+    this.#dueMs = new Float64Array(control, offset + this.#words.byteLength, 1)
   }
 
   /** The main thread sets this. The other values are valid once the thread has then finished a batch. */

@@ -8,6 +8,7 @@ import {
   exitReasonSlot,
   parkedSlot,
   pauseSlot,
+  stepStatusOffset,
   type ThreadControl,
   type ThreadDirectory,
   type ThreadReport,
@@ -62,7 +63,7 @@ export class ThreadHandle {
     this.name = name
     this.control = control
     this.#controlWords = new Int32Array(control)
-    this.stepStatus = new StepStatus(control)
+    this.stepStatus = new StepStatus(control, stepStatusOffset)
     this.remote = remote
     this.worker = worker
     this.ended = ended ?? new Promise(() => undefined)
