@@ -17,7 +17,11 @@ t.test('a host connection opened before the first fault is reported as bypassing
   const socket = Object.assign(new PassThrough(), { remoteAddress: '127.0.0.1', localAddress: '127.1.1.2' })
   t.teardown(() => socket.destroy())
   applyFaultsToHostClient(
-    { addresses: { machineOf: () => 'worker-1', localAddressOf: () => socket.localAddress }, routes, services } as never,
+    {
+      addresses: { machineOf: () => 'worker-1', localAddressOf: () => socket.localAddress, remoteAddressOf: () => socket.remoteAddress },
+      routes,
+      services
+    } as never,
     socket as never
   )
   routes.hasFaults = true
