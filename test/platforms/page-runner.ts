@@ -45,7 +45,9 @@ export async function runPages(
         lines: block.lines.filter(isKept).map(withoutWaitingForCtrlC),
         shown: block.shown.map(({ lines }) => ({ lines: lines.filter(isKept) }))
       }))
-      checkBlockOutputs(t, blocks, await runInProject(system, joinBlocks(blocks), filesToSave(text)))
+      const output = await runInProject(system, joinBlocks(blocks), filesToSave(text))
+      const withUnixPaths = output.replace(/\.kabuki\\\S+/g, file => file.replaceAll('\\', '/'))
+      checkBlockOutputs(t, blocks, withUnixPaths)
     })
 }
 

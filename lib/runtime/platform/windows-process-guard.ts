@@ -89,7 +89,13 @@ export class WindowsProcessGuard implements ProcessGuard {
     this.#launchers.set(child, ended)
     void ended.then(() => this.#launchers.delete(child))
     const stdio = [0, 1, 2, ...(receivesSignals ? ['overlapped'] : [])]
-    const options = { ...quoting, env: { ...env, ...(receivesSignals && { KABUKI_SIGNALS: '1' }) }, cwd, stdio, windowsHide: true }
+    const options = {
+      ...quoting,
+      env: { ...env, ...(receivesSignals && { KABUKI_SIGNALS: '1' }) },
+      cwd: path.resolve(cwd),
+      stdio,
+      windowsHide: true
+    }
     const tools = { taskkill: windowsTool('taskkill.exe'), wmic: windowsTool('wbem/wmic.exe') }
     send(child, { file, args: [...preload, ...args], options, folder: this.#folder, ...tools })
     const reply = await new Promise<LauncherReply>(resolve => {
