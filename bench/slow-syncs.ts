@@ -5,6 +5,7 @@ import * as path from 'node:path'
 import { type Measurement, measureInRounds, type Scenario } from './scenario.js'
 
 const name = '500 writes in sequence, with syncs of 18 ms'
+const imitation = path.resolve('test/platforms/macos/as-macos')
 const script = `
   const cluster = await (await import(process.argv[1])).startCluster()
   const startedMs = performance.now()
@@ -15,7 +16,7 @@ const script = `
 async function measure(checkout: string, syncMs: number): Promise<Measurement[]> {
   const command = ['node', '--input-type=module', '-e', script, path.resolve(checkout, 'dist/bundle/index.js')]
   const env = { ...process.env, MACOS_SYNC_MS: String(syncMs) }
-  return [{ name, unit: 'writes/s', value: Number(execFileSync('test/platforms/macos/as-macos', command, { env, encoding: 'utf8' })) }]
+  return [{ name, unit: 'writes/s', value: Number(execFileSync(imitation, command, { env, encoding: 'utf8' })) }]
 }
 
 export const slowSyncs: Scenario = {
