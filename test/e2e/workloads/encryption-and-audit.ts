@@ -1,6 +1,6 @@
 // Tests the encryption of Secrets at rest, and audit logging. Both are also enabled for all other scenarios, which share the cluster.
 
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { lstatSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { until } from '../cli-cluster-harness.js'
 import type { WorkloadScenario } from './scenario.js'
@@ -41,9 +41,7 @@ export const encryptionAndAudit: WorkloadScenario = {
     const secretValue = 'hush-hush-hush'
     await kubectl('create', 'secret', 'generic', 'quiet', `--from-literal=word=${secretValue}`)
     t.equal(await kubectl('get', 'secret', 'quiet', '-o', 'jsonpath={.data.word}'), btoa(secretValue))
-    const disks = join(cluster.dataDir, 'disks')
-    const files = readdirSync(disks, { recursive: true, withFileTypes: true }).filter(file => file.isFile())
-    const texts = files.map(({ parentPath, name }) => readIfExists(join(parentPath, name)))
+    const texts = readAllFiles(join(cluster.dataDir, 'disks'))
     t.ok(
       texts.some(text => text.includes(`/registry/secrets/${namespace}/quiet`)),
       'the store has written the Secret to disk'
@@ -61,12 +59,14 @@ export const encryptionAndAudit: WorkloadScenario = {
   }
 }
 
-/** Returns an empty string if the file is missing. Other scenarios may delete their volumes while this one reads the disks. */
-function readIfExists(file: string): string {
+/** Skips what is missing, because other scenarios may delete their pods and volumes while this one reads the disks. */
+function readAllFiles(path: string): string[] {
   try {
-    return readFileSync(file, 'latin1')
+    const stats = lstatSync(path)
+    if (stats.isDirectory()) return readdirSync(path).flatMap(name => readAllFiles(join(path, name)))
+    return stats.isFile() ? [readFileSync(path, 'latin1')] : []
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return ''
+    if (error.code === 'ENOENT') return []
     throw error
   }
 }
