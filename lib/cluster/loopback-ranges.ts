@@ -38,8 +38,10 @@ const claimHost = '255.254'
 /** Rejects if fewer than two /16 ranges are free, or if the claim cannot be saved. */
 export async function claimAddresses({ dataDir, startAt, tryListen = listenExclusively }: ClaimOptions): Promise<ClaimedAddresses> {
   const file = path.join(dataDir, fileName)
-  const previous = readClaim(file)
   const loopback = (await hasFullLoopbackRange(tryListen)) ? 'many' : 'one'
+  // Before 0.5.0, a cluster on macOS always had the first two ranges, and did not save them.
+  const hasUnsavedRanges = loopback === 'one' && fs.existsSync(path.join(dataDir, 'disks'))
+  const previous = readClaim(file) ?? (hasUnsavedRanges ? { podOctet: octetFirst, serviceOctet: octetFirst + 1 } : undefined)
   const held = new Map<number, () => Promise<void>>()
   const claim = async (octet: number): Promise<boolean> => {
     if (held.has(octet)) return false

@@ -40,7 +40,11 @@ t.test('a cluster claims free loopback ranges and keeps them across restarts', a
   for (let octet = 2; octet <= 250; octet++) taken.add(`127.${octet}.255.254`)
   await t.rejects(claim('c'), /no \/16/)
   const singleAddress = fakeLoopback(address => address === '127.0.0.1')
-  t.hasStrict(await claimAddresses({ dataDir: path.join(dir, 'd'), startAt: 0, tryListen: singleAddress.tryListen }), { loopback: 'one' })
+  t.hasStrict(await claimAddresses({ dataDir: path.join(dir, 'd'), startAt: 0.7, tryListen: singleAddress.tryListen }), { loopback: 'one' })
+  fs.mkdirSync(path.join(dir, 'old/disks'), { recursive: true })
+  const old = await claimAddresses({ dataDir: path.join(dir, 'old'), startAt: 0.5, tryListen: singleAddress.tryListen })
+  t.hasStrict(old, { podOctet: 2, serviceOctet: 3 }, 'a cluster of an earlier release on macOS keeps its ranges')
+  await old.release()
 })
 
 t.test('two clusters claim different ranges on the real loopback interface', { skip: skipUnlessLinux }, async t => {
