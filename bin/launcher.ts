@@ -36,8 +36,9 @@ function restartWithSettings(): void {
 
 if (hasLinuxKernel) {
   retargetLink(process.argv[1] as string)
-  // A channel to the parent process would not survive the restart.
-  if (process.argv[2] === 'up' && !process.argv.includes('--detach') && !process.connected) restartWithSettings()
+  // The restart would close a channel to the parent process, or a file from the shell's `<(…)`.
+  const needsDescriptors = process.connected || process.argv.some(arg => arg.includes('/fd/'))
+  if (process.argv[2] === 'up' && !process.argv.includes('--detach') && !needsDescriptors) restartWithSettings()
 }
 process.argv[1] = command
 await import(commandUrl.href)

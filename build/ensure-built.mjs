@@ -27,6 +27,15 @@ function hashInputs() {
   return hash.digest('hex')
 }
 
+function hasEsbuild() {
+  try {
+    import.meta.resolve('esbuild')
+    return true
+  } catch {
+    return false
+  }
+}
+
 async function runBuild() {
   // esbuild and tsc are Go programs, which collect garbage less often with these settings.
   process.env.GOGC ??= '400'
@@ -41,7 +50,9 @@ async function runBuild() {
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)))
 const stamp = hashInputs()
-if (![stampFile, ...outputFolders].every(existsSync) || readFileSync(stampFile, 'utf8') !== stamp) {
+if (!hasEsbuild() && outputFolders.every(existsSync)) {
+  console.error('build: the dev dependencies are not installed, so the existing build is used')
+} else if (![stampFile, ...outputFolders].every(existsSync) || readFileSync(stampFile, 'utf8') !== stamp) {
   await runBuild()
   if (hashInputs() === stamp) writeFileSync(stampFile, stamp)
 } else if (isAfterTsc) {
