@@ -124,7 +124,7 @@ t.test('operations stay inside the volume while a directory is repeatedly swappe
 
 t.test("replacing a directory with a symlink does not redirect a stand-in's writes", { skip }, async t => {
   const { volume, outside, assertUntouched } = folders(t)
-  const at = (openSharedTree(volume, Date.now).root.entries.get('a') as HostDirectory).pathOf('written')
+  const at = (openSharedTree(volume, Date.now).root.entries.get('a') as HostDirectory).placeFor('written', false).hostPath
   fs.renameSync(`${volume}/a`, `${volume}/moved`)
   fs.symlinkSync(outside, `${volume}/a`)
   fs.writeFileSync(at, '')

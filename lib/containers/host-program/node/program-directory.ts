@@ -60,7 +60,11 @@ export class ProgramFiles {
   }
 
   refresh(volumes: readonly VolumeFiles[]): void {
-    for (const volume of volumes) for (const { volume: name, at } of this.#projected) if (name === volume.name) writeProjected(at, volume)
+    const mountPoints = this.#config.mounts.map(mount => this.#hostPath(mount.path))
+    for (const { volume: name, at } of this.#projected) {
+      const inner = mountPoints.filter(other => other.startsWith(at + path.sep))
+      for (const volume of volumes) if (name === volume.name) writeProjected(at, volume, inner)
+    }
   }
 
   /**

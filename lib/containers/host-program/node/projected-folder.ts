@@ -15,23 +15,29 @@ export function pathBelow(directory: string, inContainer: string): string {
   return path.join(directory, ...names)
 }
 
-export function writeProjected(directory: string, { files, modes = {} }: Pick<VolumeFiles, 'files' | 'modes'>): void {
+/** `mountPoints` are the host paths of other mounts inside the directory, which hide the volume's own files. */
+export function writeProjected(
+  directory: string,
+  { files, modes = {} }: Pick<VolumeFiles, 'files' | 'modes'>,
+  mountPoints: readonly string[] = []
+): void {
   fs.mkdirSync(directory, { recursive: true })
-  if (!canCreateSymlinks) return replaceEachFile(directory, files)
+  if (!canCreateSymlinks) return replaceEachFile(directory, files, mountPoints)
   const data = fs.mkdtempSync(`${directory}/..`)
   writeFiles(data, { files, modes })
   switchDataLink(directory, path.basename(data))
 }
 
-/** The file `..files` lists the previous content, so that mount points in the directory stay. Windows cannot replace read-only files, so modes are not applied. */
-function replaceEachFile(directory: string, files: VolumeFiles['files']): void {
+/** The file `..files` lists the previous content. Windows cannot replace read-only files, so modes are not applied. */
+function replaceEachFile(directory: string, files: VolumeFiles['files'], mountPoints: readonly string[]): void {
+  const isVisible = (name: string): boolean => !mountPoints.some(at => (pathBelow(directory, name) + path.sep).startsWith(at + path.sep))
   const [list, staging] = [path.join(directory, '..files'), fs.mkdtempSync(path.join(directory, '..new-'))]
   try {
     writeFiles(staging, { files })
     const previous: string[] = fs.existsSync(list) ? JSON.parse(fs.readFileSync(list, 'utf8')) : []
-    for (const name of previous) if (!Object.hasOwn(files, name)) fs.rmSync(pathBelow(directory, name), { force: true })
+    for (const name of previous.filter(isVisible)) if (!Object.hasOwn(files, name)) fs.rmSync(pathBelow(directory, name), { force: true })
     fs.writeFileSync(list, JSON.stringify(Object.keys(files)))
-    for (const name of Object.keys(files)) {
+    for (const name of Object.keys(files).filter(isVisible)) {
       fs.mkdirSync(path.dirname(pathBelow(directory, name)), { recursive: true })
       try {
         replaceFile(pathBelow(staging, name), pathBelow(directory, name))
@@ -48,8 +54,9 @@ function replaceEachFile(directory: string, files: VolumeFiles['files']): void {
 export function writeFiles(directory: string, { files, modes = {} }: Pick<VolumeFiles, 'files' | 'modes'>): void {
   for (const [relativePath, content] of Object.entries(files)) {
     const file = pathBelow(directory, relativePath)
-    if (fs.existsSync(file) && !fs.readdirSync(path.dirname(file)).includes(path.basename(file)))
-      throw new Error(`this drive cannot tell ${relativePath} from another file of the volume: rename one of them`)
+    for (let at = file; at.length > directory.length; at = path.dirname(at))
+      if (fs.existsSync(at) && !fs.readdirSync(path.dirname(at)).includes(path.basename(at)))
+        throw new Error(`this drive cannot tell ${relativePath} from another file of the volume: rename one of them`)
     fs.mkdirSync(path.dirname(file), { recursive: true })
     fs.writeFileSync(file, content, {
       mode: (((Object.hasOwn(modes, relativePath) ? modes[relativePath] : undefined) ?? 0o644) & 0o777) | 0o400
