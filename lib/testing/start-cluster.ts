@@ -243,6 +243,7 @@ export async function startCluster({ crds = [], ...options }: StartOptions = {})
   let errors = ''
   child.stderr.setEncoding('utf8').on('data', text => {
     errors = (errors + text).slice(-errorBytesMax)
+    for (const [, warning] of text.matchAll(/KabukiWarning: (.*)/g)) process.emitWarning(warning, 'KabukiWarning')
   })
   child.stdin.on('error', () => undefined) // A write error means that the process has already exited.
   const line = await new Promise<string>(resolve => {

@@ -247,7 +247,7 @@ async function findBusyProgram(programs: SettleParams['programs']): Promise<Sett
   const states = await Promise.all(programs.map(({ pid }) => isProgramBusy(pid)))
   if (states.includes(undefined) && !hasWarned) {
     hasWarned = true
-    process.emitWarning(busyDetectionWarning())
+    process.emitWarning(busyDetectionWarning(), 'KabukiWarning') // `startCluster` passes warnings of this type on.
   }
   return programs[states.indexOf(true)]
 }
