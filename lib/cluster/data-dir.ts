@@ -54,7 +54,8 @@ export interface ClusterFacts {
 
 const metadataFile = 'cluster.json'
 /** What kabuki creates before the metadata file. */
-const earlyEntry = /^(explore|logs|pki|disks|kubeconfig|control\.sock|addresses\.json|\.probe-\d+|.+\.(conf|tmp))$/
+const earlyEntry =
+  /^(explore|logs|pki|disks|kubeconfig|control\.sock|addresses\.json|\.probe-\d+|(scheduler|controller-manager)\.conf|(\w+\.json|kubeconfig\.\d+)\.tmp)$/
 const writableByAll = 0o002
 const sticky = 0o1000
 const probeTimeoutMs = 2_000

@@ -90,7 +90,7 @@ function checkNesting({ text, node }: Mount, earlier: readonly Mount[]): void {
  * `file`, immediately or at the next start.
  */
 function checkLinks(mount: Mount, file: string): void {
-  for (let at = file; at !== '/'; at = path.dirname(at)) {
+  for (let at = file; at !== path.dirname(at); at = path.dirname(at)) {
     if (!fs.existsSync(at) || !fs.lstatSync(at).isSymbolicLink()) continue
     const parent = fs.realpathSync(path.dirname(at))
     if (isWithin(parent, mount.host))

@@ -42,7 +42,8 @@ const progressEveryBytes = 16 << 20
 export async function saveBackup(file: string, options: SaveOptions) {
   const temporary = `${file}.part`
   const descriptor = fs.openSync(temporary, 'w', 0o600)
-  restrictToOwner(temporary) // As with the mode, a drive without permissions is the user's choice.
+  const reason = restrictToOwner(temporary)
+  if (reason !== undefined) process.emitWarning(`other users may be able to read the Secrets in ${file}: ${reason}`)
   let state: SavedSnapshot
   try {
     state = (await isRunning(options.dataDir)) ? { content: await saveRunning(descriptor, options) } : saveStopped(descriptor, options)

@@ -21,18 +21,22 @@ export function writeFindingFiles(
   const name = join(folder, `${finding.oracle}-${hexOf(sha256(finding.id)).slice(0, hashLength)}`)
   const [log, trace] = [`${name}.log`, `${name}.trace`]
   try {
-    writeFileSync(log, '', ownerOnly)
-    restrictToOwner(log)
-    writeFileSync(log, formatLog(finding))
-    writeFileSync(trace, buildFindingTrace(finding), ownerOnly)
+    writePrivateFile(log, formatLog(finding))
+    writePrivateFile(trace, buildFindingTrace(finding))
     if (finding.manifests === undefined) return { log, trace }
     const [first, second] = finding.manifests
-    writeFileSync(`${name}.yaml`, [first, second, first].join('---\n'), ownerOnly)
+    writePrivateFile(`${name}.yaml`, [first, second, first].join('---\n'))
     return { log, trace, steps: `${name}.yaml` }
   } catch (error) {
     onFailure(`Could not write the log and trace ${name}: ${(error as Error).message}`)
     return {}
   }
+}
+
+function writePrivateFile(file: string, content: string | Uint8Array): void {
+  writeFileSync(file, '', ownerOnly)
+  restrictToOwner(file)
+  writeFileSync(file, content)
 }
 
 /** The log starts with kabuki's actions, with timestamps to compare with the operator's own. */

@@ -37,9 +37,12 @@ export function restrictToOwner(file: string): string | undefined {
   try {
     const identity = runTool('whoami.exe', ['/user', '/fo', 'csv', '/nh'], cwd)
     const user = /S-1-[\d-]+(?="$)/.exec(identity)?.[0].replace(/^/, '*') ?? identity
-    runTool('icacls.exe', [name, '/inheritance:r', '/grant:r', `${user}:${rights}`, `${systemAccount}:${rights}`], cwd)
+    const restriction = [name, '/inheritance:r', '/grant:r', `${user}:${rights}`, `${systemAccount}:${rights}`]
+    runTool('icacls.exe', restriction, cwd)
     // On FAT, the change succeeds without an effect. Wine prints nothing.
     const list = runTool('icacls.exe', [name], cwd)
+    // Only `/reset` removes what was granted explicitly to other accounts.
+    if ((list.match(/:\(/g) ?? []).length > 2) for (const args of [[name, '/reset'], restriction]) runTool('icacls.exe', args, cwd)
     return list === '' || list.includes(rights) ? undefined : 'its drive has no permissions'
   } catch (error) {
     return (error as Error).message
