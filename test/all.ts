@@ -25,15 +25,18 @@ const { default: t } = await import('tap')
 const { findTestFiles, ownProcessPrefixes } = await import('./suites/suite.js')
 const noKubectl = missingClient('kubectl')
 const timeoutMs = 1_200_000
+/** tap adds its hooks to NODE_OPTIONS. They are slow, and pass themselves on to every process that a test starts. */
+const [launcher, ...withoutHooks] =
+  process.platform === 'win32' ? ['cmd.exe', '/d', '/c', 'set', 'NODE_OPTIONS=&&'] : ['/usr/bin/env', '-u', 'NODE_OPTIONS']
 
 function run(test, files: readonly string[], concurrency: number, variables = {}): void {
   const env = { ...process.env, TAP_TIMEOUT: String(timeoutMs / 1000), ...variables }
   test.jobs = concurrency
   if (files.length === 0) test.fail('no test file matches')
   for (const file of files) {
-    const args = [fileURLToPath(new URL(file, import.meta.url))]
+    const args = [...withoutHooks, process.execPath, fileURLToPath(new URL(file, import.meta.url))]
     const skip = noKubectl && usesClusterHarness(file) && noKubectl
-    test.spawn(process.execPath, args, { buffered: true, env, skip, timeout: timeoutMs }, `dist/test/${file}`)
+    test.spawn(launcher, args, { buffered: true, env, skip, timeout: timeoutMs }, `dist/test/${file}`)
   }
 }
 
