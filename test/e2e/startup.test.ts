@@ -169,9 +169,9 @@ t.test('a failed start with --detach prints the full error, and makes the data d
   assertMode(t, dataDir, 0o700)
 })
 
-t.test('kabuki up fails on Windows and suggests WSL', async t => {
+t.test('kabuki envtest fails on Windows and suggests WSL', async t => {
   const windows = '--import=data:text/javascript,Object.defineProperty(process,"platform",{value:"win32"})'
-  const { code, stderr } = await runNode([windows, command, 'up', '--ephemeral'])
+  const { code, stderr } = await runNode([windows, command, 'envtest'])
   t.equal(code, 1)
-  t.match(stderr, /^kabuki: clusters do not run on Windows itself: .* WSL.*\n$/)
+  t.match(stderr, /^kabuki: envtest does not work on Windows itself: .* WSL/)
 })
