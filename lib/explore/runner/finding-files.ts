@@ -20,6 +20,12 @@ export function writeFindingFiles(
 ): { log?: string; trace?: string; steps?: string } {
   const name = join(folder, `${finding.oracle}-${hexOf(sha256(finding.id)).slice(0, hashLength)}`)
   const [log, trace] = [`${name}.log`, `${name}.trace`]
+  const writePrivateFile = (file: string, content: string): void => {
+    writeFileSync(file, '', ownerOnly)
+    const reason = restrictToOwner(file)
+    if (reason !== undefined && file === log) onFailure(`Other users may be able to read ${log}: ${reason}`)
+    writeFileSync(file, content)
+  }
   try {
     writePrivateFile(log, formatLog(finding))
     writePrivateFile(trace, buildFindingTrace(finding))
@@ -31,12 +37,6 @@ export function writeFindingFiles(
     onFailure(`Could not write the log and trace ${name}: ${(error as Error).message}`)
     return {}
   }
-}
-
-function writePrivateFile(file: string, content: string | Uint8Array): void {
-  writeFileSync(file, '', ownerOnly)
-  restrictToOwner(file)
-  writeFileSync(file, content)
 }
 
 /** The log starts with kabuki's actions, with timestamps to compare with the operator's own. */
