@@ -1,20 +1,20 @@
 // Tests the size of the steps in which the cluster's clock advances while external programs follow it.
 
 import t from 'tap'
-import { carriedOverTimers, chooseStepMs } from '../../lib/cluster/control/clock-step-size.js'
+import { chooseStepMs, TimerHistory } from '../../lib/cluster/control/clock-step-size.js'
 
 const dayMs = 86_400_000
 
 /** Simulates a day of timers with these periods. Returns the number of clock steps, and the times at which each timer fired. */
 function simulateDay(periodsMs: number[], { isBusy = false } = {}) {
   const timers = periodsMs.map(periodMs => ({ periodMs, dueMs: periodMs, fired: [] as number[] }))
-  let before: number[] = []
+  const history = new TimerHistory()
   let steps = 0
   for (let nowMs = 0; nowMs < dayMs; steps++) {
     const dueTimes = timers.map(({ dueMs }) => dueMs)
-    const observation = { nowMs, dueTimes, carriedOver: carriedOverTimers(before, dueTimes) }
-    nowMs += chooseStepMs({ quietMs: isBusy ? 0 : nowMs, steps, stepMsMax: dayMs / 100 }, [observation])
-    before = dueTimes
+    history.observe(nowMs, dueTimes)
+    nowMs += chooseStepMs({ quietMs: isBusy ? 0 : nowMs, steps, stepMsMax: dayMs / 100 }, [history.latest])
+    history.recordStep()
     for (const timer of timers.filter(({ dueMs }) => dueMs <= nowMs)) {
       timer.fired.push(nowMs)
       timer.dueMs = nowMs + timer.periodMs
@@ -44,3 +44,27 @@ t.test("the clock advances in short jumps after a request, and never jumps past 
   t.equal(chooseStepMs({ quietMs: dayMs, steps: 0, stepMsMax: 60_000 }, []), 60_000)
   t.equal(chooseStepMs({ quietMs: dayMs, steps: 0, stepMsMax: 60_000 }, [], 2_000), 2_000)
 })
+
+for (const [periodMs, sleepMs, sleeps, timeoutMs] of [
+  [3_600_000, 50, 2, 30_000],
+  [3_600_000, 500, 40, 30_000],
+  [3_600_000, 50, 2, undefined],
+  [10_000, 50, 2, 30_000],
+  [600_000, 5_000, 3, 300_000]
+])
+  t.test(`${sleeps} sleeps of ${sleepMs} ms end on time, every ${periodMs} ms and with the timeout ${timeoutMs}`, async t => {
+    const history = new TimerHistory()
+    let [steps, tickMs, wakeMs, beganMs, sleepsLeft, longestMs] = [0, 500, periodMs, 0, 0, 0]
+    for (let nowMs = 0; nowMs < dayMs; steps++) {
+      history.observe(nowMs, [tickMs, wakeMs, ...(sleepsLeft > 0 && timeoutMs ? [beganMs + timeoutMs] : [])])
+      nowMs += chooseStepMs({ quietMs: nowMs, steps, stepMsMax: dayMs / 100 }, [history.latest])
+      history.recordStep()
+      if (tickMs <= nowMs) tickMs = nowMs + 500
+      if (wakeMs > nowMs) continue
+      if (sleepsLeft-- === 0) [beganMs, sleepsLeft] = [nowMs, sleeps]
+      longestMs = Math.max(longestMs, nowMs - beganMs)
+      wakeMs = nowMs + (sleepsLeft > 0 ? sleepMs : periodMs)
+    }
+    t.ok(longestMs >= sleeps * sleepMs && longestMs <= sleeps * (sleepMs + 5), `the longest took ${longestMs} ms`)
+    t.ok(steps < 6_000, `a day takes ${steps} steps`)
+  })

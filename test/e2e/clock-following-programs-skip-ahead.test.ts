@@ -44,10 +44,15 @@ const inJavaScript = `
   await (await import('node:fs/promises')).readFile(process.execPath)
   say('computed true')
   say('fetched ' + (await fetch(process.argv[1], { signal: AbortSignal.timeout(30_000) })).ok)
+  const socket = (await import('node:net')).connect(new URL(process.argv[1]).port, '127.0.0.1')
+  await new Promise(resolve => socket.once('data', resolve).write('GET / HTTP/1.0\\r\\n\\r\\n'))
+  say('called')
+  for (let i = 0; i < 10; i++) await sleep(50)
+  say('polled')
   setInterval(say, ${10 * hourMs}, 'tick')`
 
 async function followsTheClock(t: Test, command: string[], options: { readonly clock?: true }): Promise<void> {
-  const slow = createServer((_, response) => setTimeout(() => response.end(), 300)).listen(0, '127.0.0.1')
+  const slow = createServer((_, response) => setTimeout(() => response.write('slow', () => setTimeout(() => response.end(), 300)), 300)).listen(0, '127.0.0.1')
   await once(slow, 'listening')
   t.teardown(() => slow.close().closeAllConnections())
   const cluster = await clusterFor(t)
@@ -59,7 +64,7 @@ async function followsTheClock(t: Test, command: string[], options: { readonly c
   await cluster.advance(dayMs)
   t.strictSame(
     await waitForLog(program, 'tick 12'),
-    [`year ${metadata.creationTimestamp?.slice(0, 4)}`, 'computed true 60', 'fetched true 60', 'tick 660', 'tick 1260'],
+    [`year ${metadata.creationTimestamp?.slice(0, 4)}`, 'computed true 60', 'fetched true 60', 'called 60', 'polled 60', 'tick 660', 'tick 1260'],
     "the program's timers fire on time, and no time is skipped while it computes or waits for a response"
   )
   await t.rejects(cluster.clock.scale(2), /a program follows the clock/)
@@ -76,11 +81,11 @@ t.test("a Go program follows the cluster's clock, and uses real time without a c
   await followsTheClock(t, [program], {})
 })
 
-t.test('the timeout of a Go test stays in real time', withGo, async t => {
+t.test('the timeout of a Go test stays in real time, and a sleep in a synctest bubble does not move the clock', withGo, async t => {
   const program = join(t.testdir(), 'stuck')
   execFileSync('go', ['test', '-c', kabuki('clock', 'go-flag'), '-o', program, '.'], { cwd: 'test/e2e/clock' })
   const test = await (await clusterFor(t)).run([program, '-test.timeout=30s'])
-  t.match((await waitForLog(test, 'timed out')).slice(0, 2), ['woke', 'panic: test timed out after 30s'])
+  t.match((await waitForLog(test, 'timed out')).slice(0, 2), ['woke 24 true', 'panic: test timed out after 30s'])
 })
 
 t.test("a Node program follows the cluster's clock", long, t =>

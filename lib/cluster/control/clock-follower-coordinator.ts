@@ -117,7 +117,7 @@ export class ClockFollowers {
 
   /** Skips a Go test's sleep. A test that is not idle gets no error, but sleeps in real time until it becomes idle. */
   async #skipSleep(follower: ClockFollower): Promise<void> {
-    const remainingMs = (): number => (this.#followers.has(follower) ? follower.sleepsUntilMs - follower.timers.nowMs : 0)
+    const remainingMs = (): number => (this.#followers.has(follower) ? follower.sleepsUntilMs - follower.timers.latest.nowMs : 0)
     await this.#cluster.beforeClockMoves()
     while (this.#followers.has(follower) && (await follower.poll()) === 'busy') await sleep(pollMsMax)
     const stepMsMax = Math.max(sleepStepMsMin, remainingMs() / stepsPerSleep)
@@ -135,7 +135,7 @@ export class ClockFollowers {
     for (; (await this.#untilIdle(shouldStop)) && remainingMs(skippedMs) > 0 && !shouldStop(); steps++) {
       const stepMsMax = this.#hasReplicas ? Math.min(replicaStepMsMax, params.stepMsMax) : params.stepMsMax
       const stepInput = { quietMs: runtime.clock.nowMs() - this.#requestedAtMs, steps, stepMsMax }
-      const timerSets = this.#unpaused.map(({ timers }) => timers)
+      const timerSets = this.#unpaused.map(({ timers }) => timers.latest)
       const stepMs = Math.min(remainingMs(skippedMs), chooseStepMs(stepInput, timerSets, this.#delayMs))
       // A process that connects during the step gets the new time at once.
       for (const follower of this.#followers) follower.behindMs += stepMs

@@ -2,6 +2,9 @@
 //
 // An idle operator has several timers a second, so going from timer to timer would take hours for a day. Instead, steps grow while nothing
 // happens. A timer that is much shorter than the step fires late and only once, as after a laptop's sleep. A longer one fires on time.
+//
+// That is harmless only for the timers that an idle program always has. A program that sleeps under a deadline would time out. It then has
+// more timers than usual, so the clock goes from timer to timer until their number is back to normal.
 
 /** The timers of an idle program, on its own monotonic clock. */
 export interface TimerSnapshot {
@@ -9,6 +12,8 @@ export interface TimerSnapshot {
   readonly dueTimes: readonly number[]
   /** The timers that were already waiting before the last step. */
   readonly carriedOver: readonly number[]
+  /** Set if the program seems to wait in the middle of some work. */
+  readonly hasExtraTimers: boolean
 }
 
 export interface StepSizeInput {
@@ -28,8 +33,43 @@ const growth = 1.05
  */
 const sameTimerMs = 50
 
-export const carriedOverTimers = (before: readonly number[], now: readonly number[]): number[] =>
+/** Extra timers that last for this many steps become the new normal. */
+const extraStepsMax = 128
+/** Short timers count double, so that it also shows if a program replaces a long wait with a short one. */
+const shortTimerMs = 60_000
+/** Timers that are due this close together always share a step. */
+const precisionMs = 5
+
+const carriedOverTimers = (before: readonly number[], now: readonly number[]): number[] =>
   now.filter(dueMs => before.some(other => Math.abs(other - dueMs) <= sameTimerMs))
+
+/** Follows the timers of one process from step to step. */
+export class TimerHistory {
+  latest: TimerSnapshot = { nowMs: 0, dueTimes: [], carriedOver: [], hasExtraTimers: false }
+  #count = 0
+  #longTimers: readonly number[] = []
+  #beforeStep: readonly number[] = []
+  #recentCounts: readonly number[] = []
+
+  observe(nowMs: number, dueTimes: readonly number[]): void {
+    const stillLong = new Set(
+      carriedOverTimers(
+        this.#longTimers.filter(dueMs => dueMs > nowMs),
+        dueTimes
+      )
+    )
+    this.#longTimers = dueTimes.filter(dueMs => dueMs - nowMs > shortTimerMs || stillLong.has(dueMs))
+    this.#count = 2 * dueTimes.length - this.#longTimers.length
+    const hasExtraTimers = this.#count > Math.min(...this.#recentCounts)
+    this.latest = { nowMs, dueTimes, carriedOver: carriedOverTimers(this.#beforeStep, dueTimes), hasExtraTimers }
+  }
+
+  recordStep(): void {
+    // Surviving one of the tiny steps between extra timers does not make a timer long.
+    this.#beforeStep = this.latest.hasExtraTimers ? this.latest.carriedOver : this.latest.dueTimes
+    this.#recentCounts = [...this.#recentCounts, this.#count].slice(-extraStepsMax)
+  }
+}
 
 /** `delayMs` is the time until the next pod has started or stopped. */
 export function chooseStepMs(
@@ -44,5 +84,7 @@ export function chooseStepMs(
   const allMs = [strideMs, delayMs, ...waitsMs]
   // Timers that are close together share a step, so a thousand of them cost no more steps than a few.
   const nearMs = allMs.filter(ms => ms <= strideMs / 16)
-  return Math.ceil(nearMs.length > 0 ? Math.max(1, ...nearMs) : Math.min(...allMs))
+  const exactMs = snapshots.flatMap(({ nowMs, dueTimes, hasExtraTimers }) => (hasExtraTimers ? dueTimes.map(dueMs => dueMs - nowMs) : []))
+  const stepMs = nearMs.length > 0 ? Math.max(1, ...nearMs) : Math.min(...allMs)
+  return Math.ceil(Math.min(stepMs, Math.min(...exactMs) + precisionMs))
 }

@@ -13,7 +13,7 @@
 
 import type { Socket } from 'node:net'
 import { createInterface } from 'node:readline'
-import { carriedOverTimers, type TimerSnapshot } from './clock-step-size.js'
+import { TimerHistory } from './clock-step-size.js'
 
 /** One program, whose processes connect to the same socket. */
 export interface FollowingProgram {
@@ -34,10 +34,8 @@ export class ClockFollower {
   behindMs = 0
   /** The monotonic time until which a test sleeps. */
   sleepsUntilMs = 0
-  /** The timers that the process reported when it was last idle. */
-  timers: TimerSnapshot = { nowMs: 0, dueTimes: [], carriedOver: [] }
+  readonly timers = new TimerHistory()
   #transfers = 0
-  #dueTimesAtMove: readonly number[] = []
   readonly #socket: Socket
   readonly #waiting: ((line: string) => void)[] = []
 
@@ -63,7 +61,7 @@ export class ClockFollower {
     const [transfers = 0, nowMs = 0, ...dueTimes] = line.split(' ').slice(1).map(Number)
     const isSame = transfers === this.#transfers
     this.#transfers = transfers
-    this.timers = { nowMs, dueTimes, carriedOver: carriedOverTimers(this.#dueTimesAtMove, dueTimes) }
+    this.timers.observe(nowMs, dueTimes)
     return isSame ? 'idle' : 'changed'
   }
 
@@ -74,7 +72,7 @@ export class ClockFollower {
   async catchUp(aheadMs: number, isForced: boolean): Promise<void> {
     const byMs = this.behindMs
     this.behindMs = 0
-    this.#dueTimesAtMove = this.timers.dueTimes
+    if (byMs > 0) this.timers.recordStep()
     const moving = this.#send(1, aheadMs, byMs, isForced ? -1 : this.#transfers).then(line => {
       if (line === 'busy') this.behindMs += byMs
       return line

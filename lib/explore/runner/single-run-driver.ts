@@ -129,6 +129,7 @@ export class StepRunner implements RunState {
   async closeStep(isAsExpected: boolean): Promise<boolean> {
     if (this.#failure !== undefined) throw this.#failure
     const { record } = this
+    await this.clock.check() // A run in which every step passes at once has not needed the clock.
     record.mark('judged', `Step ${record.step.name} ends ${isAsExpected ? 'as expected' : 'in a wrong state'}`)
     // It does not matter that a step gave up waiting for a slow operator if the final state is right.
     if (isAsExpected) record.rejection = undefined

@@ -3,6 +3,8 @@
 // lib/cluster/control/connect-program-to-clock.ts describes the protocol. Without a cluster, both offsets stay 0 and the program behaves as usual.
 
 import { dialOnUnix, dialOnWindows } from './go-socket-sources.js'
+import { httpCalls, runtimeCalls, socketCalls } from './go-call-sources.js'
+import { testing, testingUnix } from './go-testing-sources.js'
 
 /**
  * The Go releases that the overlay works with, which are those that the Go project supports. The code below uses
@@ -19,27 +21,32 @@ export interface GoEdit {
 }
 
 const append = (file: string, old: string, added: string): GoEdit => ({ file, old, replacement: `${old} ${added}` })
-const countsTransfer = 'if !fd.isFile { defer kabukiTransferred() }'
+const socketEdits = (file: string, buffer: string, connect: string): GoEdit[] => [
+  append(file, 'type FD struct {', 'kabuki kabukiSocket;'),
+  append(file, `func (fd *FD) Read(${buffer} []byte) (int, error) {`, 'if !fd.isFile { defer kabukiEndRead(fd.kabuki.beginRead()) }'),
+  append(file, `func (fd *FD) Write(${buffer} []byte) (int, error) {`, 'if !fd.isFile { defer fd.kabuki.endWrite() }'),
+  append(file, `func (fd *FD) ${connect} error {`, 'defer kabukiEndCall(fd.kabuki.beginConnect())')
+]
 
 /** No edit adds a line, so stack traces keep their line numbers. */
 export const goEdits: readonly GoEdit[] = [
   append('runtime/time_nofake.go', 'return nanotime1()', '+ kabukiSkipped.Load()'),
   { file: 'runtime/time.go', old: 'return time_now()', replacement: 'return kabukiNow()' },
-  append('runtime/time.go', 'func timeSleep(ns int64) {', 'if ns >= 1e9 && kabukiOnSleep != nil { kabukiOnSleep(ns) }'),
-  append('internal/poll/fd_unix.go', 'func (fd *FD) Read(p []byte) (int, error) {', countsTransfer),
-  append('internal/poll/fd_unix.go', 'func (fd *FD) Write(p []byte) (int, error) {', countsTransfer),
+  append('runtime/time.go', 'func timeSleep(ns int64) {', 'if ns >= 1e9 && kabukiOnSleep != nil && getg().bubble == nil { kabukiOnSleep(ns) }'),
+  ...socketEdits('internal/poll/fd_unix.go', 'p', 'WaitWrite()'),
   { file: 'net/http/client.go', old: 'resp, err = rt.RoundTrip(req)', replacement: 'resp, err = kabukiRoundTrip(rt, req)' },
   // TLS must use real time, because the API server issues and checks certificates in real time, and envtest's
   // certificates are valid for only a week.
   { file: 'crypto/tls/common.go', old: 't = time.Now\n', replacement: 't = kabukiRealNow\n' },
-  append('testing/testing.go', 'm.timer = time.AfterFunc(*timeout, func() {', 'if kabukiPostponed(m, deadline) { return }')
+  append('testing/testing.go', 'm.timer = time.AfterFunc(*timeout, func() {', 'if kabukiPostponed(m, deadline) { return }'),
+  { file: 'testing/testing.go', old: 'deadline = t.tstate.deadline', replacement: 'deadline = kabukiPostpone(t.tstate.deadline)' },
+  // Benchmarks and the durations of tests are measured in real time.
+  { file: 'testing/testing_other.go', old: 'now: time.Now()', replacement: 'now: kabukiRealNow()' },
+  { file: 'testing/testing_other.go', old: 'time.Since(b.now)', replacement: 'kabukiRealNow().Sub(b.now)' }
 ]
 
 /** These edits are needed only to build for Windows. */
-export const goEditsForWindows: readonly GoEdit[] = [
-  append('internal/poll/fd_windows.go', 'func (fd *FD) Read(buf []byte) (int, error) {', countsTransfer),
-  append('internal/poll/fd_windows.go', 'func (fd *FD) Write(buf []byte) (int, error) {', countsTransfer)
-]
+export const goEditsForWindows: readonly GoEdit[] = socketEdits('internal/poll/fd_windows.go', 'buf', 'ConnectEx(ra syscall.Sockaddr)')
 
 const runtime = `package runtime
 
@@ -53,10 +60,11 @@ var (
 	kabukiSkipped, kabukiAhead atomic.Int64
 	// The number of reads and writes on network connections.
 	kabukiTransfers atomic.Int64
+	kabukiFollows   atomic.Bool
 	kabukiOnSleep   func(int64)
 )
 
-// A system call that has lasted this long is waiting for something else, such as a child process.
+// A system call or a network call that has lasted this long is waiting for something else, such as a child process or an event.
 const kabukiBlockedNs = 2e9
 
 func kabukiNow() (int64, int32, int64) {
@@ -68,8 +76,15 @@ func kabukiNow() (int64, int32, int64) {
 	return sec, nsec, mono + kabukiSkipped.Load()
 }
 
+// A synctest bubble has its own clock, which the cluster does not move.
+//
 //go:linkname kabukiOffsets
-func kabukiOffsets() (skipped, ahead int64) { return kabukiSkipped.Load(), kabukiAhead.Load() }
+func kabukiOffsets() (skipped, ahead int64) {
+	if getg().bubble != nil {
+		return 0, 0
+	}
+	return kabukiSkipped.Load(), kabukiAhead.Load()
+}
 
 //go:linkname kabukiTransferred
 func kabukiTransferred() { kabukiTransfers.Add(1) }
@@ -84,6 +99,7 @@ func kabukiMove(ahead, by, transfers int64) bool {
 	stw := stopTheWorld(stwAllGoroutinesStack)
 	ok := transfers < 0 || (transfers == kabukiTransfers.Load() && kabukiIsIdle())
 	if ok {
+		kabukiFollows.Store(true)
 		kabukiAhead.Store(ahead)
 		kabukiSkipped.Add(by)
 		// Skipped time makes no garbage, so it must not force a collection.
@@ -125,7 +141,7 @@ func kabukiLook(dues []int64) (count int, transfers, now int64) {
 
 // The world must be stopped.
 func kabukiIsIdle() bool {
-	self, now, isIdle := getg(), nanotime(), gcphase == _GCoff
+	self, now, isIdle := getg(), nanotime(), gcphase == _GCoff && !kabukiHasCalls()
 	forEachGRace(func(gp *g) {
 		status := readgstatus(gp) &^ _Gscan
 		if gp == self || (status != _Grunnable && status != _Grunning && status != _Gpreempted && status != _Gsyscall) {
@@ -149,50 +165,13 @@ func kabukiIsIdle() bool {
 }
 `
 
-const poll = `package poll
-
-import _ "unsafe"
-
-//go:linkname kabukiTransferred runtime.kabukiTransferred
-func kabukiTransferred()
-`
-
-const os = `package os
-
-import (
-	"sync/atomic"
-	"time"
-	_ "unsafe"
-)
-
-var (
-	kabukiCluster  atomic.Pointer[File]
-	kabukiRequests atomic.Int64
-)
-
-// kabukiRequest counts an HTTP request as work until done is called, but for no more than 2 s: after that it is a long poll, or lost.
-//
-//go:linkname kabukiRequest
-func kabukiRequest() (done func()) {
-	if kabukiCluster.Load() == nil {
-		return func() {}
-	}
-	kabukiRequests.Add(1)
-	timer := time.AfterFunc(2*time.Second, func() { kabukiRequests.Add(-1) })
-	return func() {
-		if timer.Stop() {
-			kabukiRequests.Add(-1)
-		}
-	}
-}
-`
-
 const osFollower = `//go:build unix || windows
 
 package os
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 	_ "unsafe"
 )
@@ -206,7 +185,10 @@ func kabukiLook(dues []int64) (count int, transfers, now int64)
 //go:linkname kabukiNanotime runtime.nanotime
 func kabukiNanotime() int64
 
-var kabukiConnecting sync.Mutex
+var (
+	kabukiConnecting sync.Mutex
+	kabukiCluster    atomic.Pointer[File]
+)
 
 func init() { kabukiConnect(Getenv("KABUKI_CLOCK")) }
 
@@ -259,7 +241,7 @@ func kabukiObey(cluster *File, dues []int64) bool {
 		return kabukiSay(cluster, "busy")
 	}
 	for range 20 {
-		if count, transfers, now := kabukiLook(dues); count >= 0 && kabukiRequests.Load() == 0 {
+		if count, transfers, now := kabukiLook(dues); count >= 0 {
 			for at := range dues[:count] {
 				dues[at] = dues[at]/1e6 + 1
 			}
@@ -294,19 +276,6 @@ func kabukiSleep(socket string, ns int64) {
 }
 `
 
-const http = `package http
-
-import _ "unsafe"
-
-//go:linkname kabukiRequest os.kabukiRequest
-func kabukiRequest() (done func())
-
-func kabukiRoundTrip(rt RoundTripper, req *Request) (*Response, error) {
-	defer kabukiRequest()()
-	return rt.RoundTrip(req)
-}
-`
-
 const tls = `package tls
 
 import (
@@ -323,73 +292,15 @@ func kabukiRealNow() time.Time {
 }
 `
 
-const testing = `package testing
-
-import (
-	"time"
-	_ "unsafe"
-)
-
-//go:linkname kabukiOffsets runtime.kabukiOffsets
-func kabukiOffsets() (skipped, ahead int64)
-
-// kabukiPostponed keeps the -timeout of go test in real time. m.timer was set long before, but the race detector cannot know that.
-//
-//go:norace
-func kabukiPostponed(m *M, deadline time.Time) bool {
-	skipped, _ := kabukiOffsets()
-	left := time.Until(deadline) + time.Duration(skipped)
-	if left > 0 {
-		m.timer.Reset(left)
-	}
-	return left > 0
-}
-`
-
-const testingUnix = `//go:build unix
-
-package testing
-
-import (
-	"os"
-	"path/filepath"
-	"runtime"
-	"strconv"
-	"strings"
-	"time"
-	_ "unsafe"
-)
-
-//go:linkname kabukiWatchSleeps runtime.kabukiWatchSleeps
-func kabukiWatchSleeps(func(int64))
-
-//go:linkname kabukiSleep os.kabukiSleep
-func kabukiSleep(socket string, ns int64)
-
-// The API server of kabuki envtest inherits the variable, and listens on that socket.
-func init() {
-	if !Testing() {
-		return
-	}
-	socket := filepath.Join(os.TempDir(), "kabuki-clock-"+strconv.Itoa(os.Getpid())+"-"+strconv.FormatInt(time.Now().UnixNano(), 36))
-	os.Setenv("KABUKI_TEST_CLOCK", socket)
-	kabukiWatchSleeps(func(ns int64) {
-		if _, file, _, _ := runtime.Caller(2); strings.HasSuffix(file, "_test.go") {
-			kabukiSleep(socket, ns)
-		}
-	})
-}
-`
-
 /** The added files, by their path below GOROOT/src. */
 export const goFiles: Readonly<Record<string, string>> = {
   'runtime/kabuki.go': runtime,
-  'internal/poll/kabuki.go': poll,
-  'os/kabuki.go': os,
+  'runtime/kabuki_calls.go': runtimeCalls,
+  'internal/poll/kabuki.go': socketCalls,
   'os/kabuki_follower.go': osFollower,
   'os/kabuki_unix.go': dialOnUnix,
   'os/kabuki_windows.go': dialOnWindows,
-  'net/http/kabuki.go': http,
+  'net/http/kabuki.go': httpCalls,
   'crypto/tls/kabuki.go': tls,
   'testing/kabuki.go': testing,
   'testing/kabuki_unix.go': testingUnix

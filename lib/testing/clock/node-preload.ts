@@ -19,6 +19,8 @@ const activeWorkPattern = /^(Immediate|FSReq|Get\w+InfoReq|ConnectWrap|CloseReq)
 const requests = new Map<unknown, number>()
 /** For each open connection, its byte count when the clock was last moved, and the time since which that count has not changed. */
 const sockets = new Map<Socket, { bytes: number; sinceMs: number }>()
+/** For each connection, when it first wrote after its last read, and how many bytes it had read by then. */
+const writes = new Map<Socket, { readonly bytesRead: number; readonly atMs: number }>()
 let closedTransfers = 0
 
 const bytesOf = ({ bytesRead, bytesWritten }: Socket): number => bytesRead + (bytesWritten ?? 0)
@@ -36,13 +38,22 @@ function watchNetwork(): void {
     this.once('close', () => {
       closedTransfers += bytesOf(this) + 1
       sockets.delete(this)
+      writes.delete(this)
     })
     return Reflect.apply(realConnect, this, args)
+  }
+  const realWrite = Socket.prototype.write
+  Socket.prototype.write = function (this: Socket, ...args: unknown[]) {
+    const { bytesRead } = this
+    if (sockets.has(this) && writes.get(this)?.bytesRead !== bytesRead) writes.set(this, { bytesRead, atMs: realTime.nowMs() })
+    return Reflect.apply(realWrite, this, args)
   }
 }
 
 function isIdle(): boolean {
   for (const [request, startedMs] of requests) if (realTime.nowMs() - startedMs > requestMsMax) requests.delete(request)
+  // In any protocol, a client that has written and has read nothing since is probably waiting for a response.
+  for (const [socket, { bytesRead, atMs }] of writes) if (socket.bytesRead === bytesRead && realTime.nowMs() - atMs < requestMsMax) return false
   return requests.size === 0 && !process.getActiveResourcesInfo().some(name => activeWorkPattern.test(name))
 }
 

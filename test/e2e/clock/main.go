@@ -3,8 +3,11 @@ package main
 
 import (
 	"fmt"
+	"io"
+	"net"
 	"net/http"
 	"os"
+	"strings"
 	"time"
 )
 
@@ -23,8 +26,17 @@ func main() {
 		sum += at % 7
 	}
 	say(fmt.Sprint("computed ", sum > 0))
-	_, err := (&http.Client{Timeout: 30 * time.Second}).Get(os.Args[1])
+	response, _ := (&http.Client{Timeout: 30 * time.Second}).Get(os.Args[1])
+	_, err := io.ReadAll(response.Body)
 	say(fmt.Sprint("fetched ", err == nil))
+	connection, _ := net.Dial("tcp", strings.TrimPrefix(os.Args[1], "http://"))
+	connection.Write([]byte("GET / HTTP/1.0\r\n\r\n"))
+	connection.Read(make([]byte, 1))
+	say("called")
+	for range 10 {
+		time.Sleep(50 * time.Millisecond)
+	}
+	say("polled")
 	for range time.Tick(10 * time.Hour) {
 		say("tick")
 	}
