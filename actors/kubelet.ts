@@ -60,6 +60,8 @@ export interface KubeletProtocol
   killPod(pod: PodQuery): readonly string[]
   /** Returns true if the runtime has paused the selected containers, or if none of them is running. */
   isPodPaused(pod: PodQuery): boolean
+  /** Returns true if the pod's runtime has no program for any of these images. */
+  areImagesSimulated(query: PodQuery & { readonly images: readonly string[] }): boolean
 }
 
 interface KubeletState extends KubeletComponents {
@@ -88,6 +90,8 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
     logs: (ctx, { containerRequests }, query) => containerRequests.streamLogs(query, () => ctx.stream()),
     exec: (_ctx, { containerRequests }, query) => containerRequests.exec(query),
     usage: (_ctx, { measureUsage }) => measureUsage(),
+    areImagesSimulated: (_ctx, { workers }, { namespace, name, images }) =>
+      images.every(image => workers.find(namespace, name)?.runtime.standInFor(image)?.simulated === true),
     containerExited: (_ctx, { workers }, report) => workers.handleExit(report),
     revise(_ctx, state, { images }) {
       state.images = images

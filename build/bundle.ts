@@ -71,7 +71,7 @@ export async function bundle(): Promise<void> {
   const metafiles = [
     await bundlePrograms(outdir),
     await bundleCommand(outdir),
-    await bundleLauncher(outdir),
+    await bundleSmallScripts(outdir),
     await bundleLibraries(outdir, checkout, requireBanner),
     await buildDashboard()
   ]
@@ -117,8 +117,10 @@ function bundleCommand(outdir: string): Promise<Metafile> {
   })
 }
 
-async function bundleLauncher(outdir: string): Promise<Metafile> {
-  return (await build({ ...common, entryPoints: ['bin/launcher.ts'], outdir, format: 'esm' })).metafile
+/** These scripts share no chunks, so that they start quickly. */
+async function bundleSmallScripts(outdir: string): Promise<Metafile> {
+  const entryPoints = { launcher: 'bin/launcher.ts', 'program-relay': 'lib/testing/run/network/relay-process.ts' }
+  return (await build({ ...common, entryPoints, outdir, format: 'esm' })).metafile
 }
 
 interface Program {

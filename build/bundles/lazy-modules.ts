@@ -5,7 +5,7 @@
 // - the I/O ports that a bundle's actors do not declare, in case an actor that joins the thread later needs them
 // - the API server and the stand-in images, in bundles that import them only to parse a flag
 // - the code that injects faults, measures the first write after a fault, exposes faults as objects, runs the
-//   dashboard's experiments, changes nodes, and moves the clocks of programs
+//   dashboard's experiments, changes nodes, moves the clocks of programs, and routes their connections
 
 import { readFileSync } from 'node:fs'
 import type { Plugin } from 'esbuild'
@@ -22,6 +22,7 @@ export const lazyModules = {
   experiments: 'lib/cluster/control/experiments.ts',
   'first-write': 'lib/cluster/control/write-recovery-time.ts',
   followers: 'lib/cluster/control/clock-follower-coordinator.ts',
+  'program-routes': 'lib/cluster/control/program-routes.ts',
   nodes: 'lib/cluster/control/add-remove-nodes.ts'
 } as const
 
@@ -35,6 +36,7 @@ const lazyImports: readonly (readonly [RegExp, keyof typeof lazyModules])[] = [
   [/^\.\/experiments\.js$/, 'experiments'],
   [/^\.\/write-recovery-time\.js$/, 'first-write'],
   [/^\.\/clock-follower-coordinator\.js$/, 'followers'],
+  [/^\.\/program-routes\.js$/, 'program-routes'],
   [/^\.\/add-remove-nodes\.js$/, 'nodes']
 ]
 

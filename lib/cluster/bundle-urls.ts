@@ -11,6 +11,8 @@ export const outerProcessUrl = new URL(`${bundle}outer-process.js`, import.meta.
 export const janitorUrl = new URL(`${bundle}janitor-process.js`, import.meta.url)
 /** The module that a Node program preloads to follow the cluster's clock. */
 export const clockPreloadUrl = new URL(`${bundle}clock-preload.js`, import.meta.url)
+/** The script that relays the connections of an isolated program. */
+export const programRelayUrl = new URL(`${bundle}program-relay.js`, import.meta.url)
 export const catalogUrl = new URL(`${bundle}roster.js`, import.meta.url).href
 
 /**

@@ -2,7 +2,7 @@
 
 export { restoreBackup } from './backup/restore.js'
 export { saveBackup } from './backup/save.js'
-export { bundleOf, catalogUrl, clockPreloadUrl, clusterProcessUrl, outerProcessUrl, sharedBundles } from './bundle-urls.js'
+export { bundleOf, catalogUrl, clockPreloadUrl, clusterProcessUrl, outerProcessUrl, programRelayUrl, sharedBundles } from './bundle-urls.js'
 export { Cluster, ClusterStopped } from './cluster.js'
 export type { ClusterOptions } from './cluster-options.js'
 export { ClusterRuntime, type RosterModule, runClusterWorker } from './cluster-runtime.js'
@@ -17,6 +17,7 @@ export type { ListedProgram, NamedProgram, ProgramOptions } from './control/host
 export type { JoinCommand, JoinParams } from './control/join-command.js'
 export type { MachineRoutes } from './control/machine-routes.js'
 export type { MemberRemoved } from './control/manage-control-plane-members.js'
+export type { ProgramAddresses, ProgramLookup, ProgramRoute } from './control/program-routes.js'
 export type { StoreChangesParams, StoreChangesReply } from './control/read-changes-since-revision.js'
 export { clusterStoppingMessage, handleControlRequest } from './control/request-dispatcher.js'
 export type { HistoryOptions, RequestFilter } from './control/request-history.js'

@@ -121,6 +121,7 @@ export class RunningCluster {
     const { run } = await import('./run/run-program.js')
     const host = {
       api: this.api,
+      controlSocket: controlSocketPath(this.dataDir),
       client: this.client,
       programs: this.#programs,
       count: (what: 'groups' | 'users') => ++this.#counts[what],

@@ -224,6 +224,9 @@ t.test(
       []
     )
     t.equal((await createShop()).spec.admittedBy, second.user)
+    await second.restart()
+    t.equal((await createShop()).spec.admittedBy, second.user)
+    t.strictSame(await second.failedCalls(), [], 'a webhook call that waits for the port is not a failed call')
     const unisolated = await cluster.run(command(String(port)))
     const withoutWebhooks = await cluster.run(command(String(port)), { isolate: true })
     await Promise.all([unisolated, withoutWebhooks].map(waitForLeaseStatus))

@@ -477,7 +477,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...realPorts,
       'lib/runtime/protobuf',
       ...of('store', 'wal member etcd-storage'),
-      ...of('kubernetes', 'feature-gates names object health network network/ingress-router/node'),
+      ...of('kubernetes', 'feature-gates names object health network network/ingress-router/node proxy'),
       ...of('containers', 'registry host-program pod-network/node runtime/node runc/node shell/node host-program/node js-module/node'),
       'lib/faults',
       'lib/faults/threads',
@@ -489,7 +489,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     types: [
       'lib/runtime/trace',
       'lib/store/storage',
-      ...of('kubernetes', 'kinds client apiserver kubelet proxy'),
+      ...of('kubernetes', 'kinds client apiserver kubelet'),
       'lib/user-actors/entry-point',
       'actors'
     ],
@@ -505,7 +505,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [
       ...base,
       'lib/runtime/threads',
-      ...of('io', 'control/node network process/node namespace/node'),
+      ...of('io', 'control/node dns/node network process/node namespace/node'),
       'lib/kubernetes/exec',
       'lib/kubernetes/object',
       'lib/kubernetes/yaml',

@@ -71,7 +71,7 @@ export const define = (command: Command): void =>
       parseCommandLine
     )
     .option('--in-cluster', 'let the operator log in as it does in a pod; default: only if it sends no request otherwise')
-    .option('--no-isolate', 'let the operator reach servers other than the API server, even where Linux could block them')
+    .option('--no-isolate', 'let the operator reach servers outside the cluster, even where Linux could block them')
     .option('--clock', 'make a Node operator follow the cluster’s clock, and require it of a Go operator; see `kabuki clock go-flag`')
     .option('--no-clock', 'keep real time, even for an operator that was built with the clock')
     .optionsGroup('Runs:')

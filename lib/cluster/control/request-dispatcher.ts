@@ -167,6 +167,10 @@ function handleMachineRequest(cluster: ControlledCluster, method: string, params
       )
     case 'programToken':
       return cluster.programToken(params as ClientIdentity)
+    case 'programAddresses':
+    case 'programLookup':
+    case 'programRoute':
+      return import('./program-routes.js').then(({ handleRelayRequest }) => handleRelayRequest(cluster, method, params))
     case 'memberKeys':
     case 'listMembers':
     case 'removeMember':

@@ -32,6 +32,9 @@ const clusterDefaults: StartOptions = {
   podDelayMs: 2_000
 }
 
+/** The simulated runtime would not run the user's images. */
+const defaultsWithImages: StartOptions = { ...clusterDefaults, runtime: 'stand-in', unknownImages: 'simulate' }
+
 export class ExploreWorker implements RunEnvironment {
   readonly cluster: RunningCluster
   readonly operator: Program
@@ -50,7 +53,8 @@ export class ExploreWorker implements RunEnvironment {
   }
 
   static async start(options: SearchOptions): Promise<ExploreWorker> {
-    const cluster = await startCluster({ ...clusterDefaults, ...options.cluster })
+    const defaults = options.cluster?.images?.length ? defaultsWithImages : clusterDefaults
+    const cluster = await startCluster({ ...defaults, ...options.cluster })
     try {
       // Real containers can run the commands, so they need no canned responses.
       if (options.cluster?.runtime !== 'runc') await cluster.answerExec([{}])

@@ -6,7 +6,7 @@ export { type DiskEntry, DiskNames, type FileNameRules, fileNameRulesOf, isAllow
 export { fileKeyOf, isOwnFile, unixModeOf } from './file-stats.js'
 export { needsSync, skipSyncsIn, syncPath, syncPathBlocking } from './file-syncs.js'
 export { canCreateSymlinks, createLink } from './links.js'
-export { isRunnable } from './linux-thread-states.js'
+export { busyProcessTitle, isRunnable } from './linux-thread-states.js'
 export { ephemeralPortFirst, listeningPortsOf } from './listening-ports.js'
 export {
   type CloseLocalSocket,

@@ -3,6 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 
 interface Stat {
+  readonly name: string
   readonly state: string
   readonly group: number
 }
@@ -39,8 +40,17 @@ export class ProcessGroups {
   }
 }
 
+/** A relay takes this title while it waits for a response. It then counts as runnable, without using a CPU. */
+export const busyProcessTitle = 'kabuki-waiting'
+
 /** State R means running or waiting for a CPU, and state D means waiting for disk I/O. */
-export const isRunnable = (thread: string): boolean => /^[RD]$/.test(statOf(thread)?.state ?? '')
+export function isRunnable(thread: string): boolean {
+  const { state, name } = statOf(thread) ?? {}
+  return state === 'R' || state === 'D' || (state === 'S' && name === busyProcessTitle && isMainThread(thread))
+}
+
+/** Other threads keep the title that the process had when they started. */
+const isMainThread = (thread: string): boolean => /^\/proc\/(\d+)(\/task\/\1)?$/.test(thread)
 
 /**
  * Returns undefined if the process has exited. The command name before these fields may contain spaces and parentheses
@@ -50,7 +60,7 @@ function statOf(folder: string): Stat | undefined {
   try {
     const text = readFileSync(`${folder}/stat`, 'latin1')
     const [state = '', , group] = text.slice(text.lastIndexOf(')') + 2).split(' ', 3)
-    return { state, group: Number(group) }
+    return { name: text.slice(text.indexOf('(') + 1, text.lastIndexOf(')')), state, group: Number(group) }
   } catch {
     return undefined
   }

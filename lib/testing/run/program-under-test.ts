@@ -21,7 +21,9 @@ import {
   requireUnix
 } from '../../runtime/platform/index.js'
 import type { BoundRole } from './apply-installation.js'
-import { hostNetwork, type ProgramNetwork, podMountPrefix, restoreEnvArgs } from './linux-namespaces.js'
+import { podMountPrefix, restoreEnvArgs } from './linux-namespaces.js'
+import type { FailedCall } from './network/failed-calls.js'
+import { hostNetwork, type ProgramNetwork } from './network/program-network.js'
 import { type ClockHost, ProgramClock } from './program-clock.js'
 import { checkOptions, type OptionTypes } from './validate-options.js'
 import { type WebhookBackend, type WebhookRelay, webhookPortDefault } from './webhook-relay.js'
@@ -223,8 +225,15 @@ export class Program {
     return listeningPortsOf(this.pid).filter(port => port < ephemeralPortFirst && !this.ports.includes(port))
   }
 
-  /** Clears `log` and `exits`. */
+  /** Lists the connections and lookups since `clear()` that failed because the program is isolated or their target is simulated. */
+  async failedCalls(): Promise<readonly FailedCall[]> {
+    this.#throwIfStopped()
+    return this.#network.failedCalls()
+  }
+
+  /** Clears `log`, `exits` and `failedCalls()`. */
   clear(): void {
+    if (this.#stopped === undefined) this.#network.clearFailedCalls()
     this.#log = ''
     this.#exits = []
   }
@@ -254,7 +263,8 @@ export class Program {
     this.#podMountPrefix = await podMountPrefix(
       join(dirname(this.dir), 'run'),
       { namespace, ...login },
-      this.webhooks.length > 0 ? this.dir : undefined
+      this.webhooks.length > 0 ? this.dir : undefined,
+      this.#network.resolvConf
     )
     if (login !== undefined) requireUnix('in-cluster login')
     if (login !== undefined && this.#podMountPrefix.length === 0)

@@ -8,7 +8,7 @@ import { findExecutable, isProgramPath, makeExecutableAdvice } from '../../runti
 import type { Client } from '../client.js'
 import type { Account } from '../user-kubeconfigs.js'
 import { install, webhooksOf } from './apply-installation.js'
-import { createIsolatedNetwork, hostNetwork } from './linux-namespaces.js'
+import { createIsolatedNetwork, hostNetwork } from './network/program-network.js'
 import { Program, type Programs, type ReplicaOptions, replicaOptionTypes } from './program-under-test.js'
 import { type InstallOptions, readInstallation } from './read-installation.js'
 import { freeLeases } from './release-leases.js'
@@ -18,7 +18,7 @@ import { WebhookRelay, webhookFolder } from './webhook-relay.js'
 export interface RunOptions extends InstallOptions, ReplicaOptions {
   /** The program's working directory. Default: the working directory of this process. */
   readonly cwd?: string
-  /** Runs the program in its own network, where it reaches only the API, so that hard-coded ports do not collide. Linux only. */
+  /** Runs the program in its own network, where it reaches only the API, Services and pods, and its ports cannot collide. Linux only. */
   readonly isolate?: boolean
   /** Gives the program the token, CA and variables with which it would log in from a pod. This needs Linux and a mount namespace. */
   readonly inCluster?: boolean
@@ -31,6 +31,7 @@ export interface RunOptions extends InstallOptions, ReplicaOptions {
 
 export interface ProgramHost {
   readonly api: string
+  readonly controlSocket: string
   readonly client: Client
   readonly programs: Programs
   /** Returns the next number, starting at 1. */
@@ -84,7 +85,15 @@ export async function run(host: ProgramHost, command: readonly string[], options
           ask: host.follow,
           hasAsked: async user => (await host.history({ user, reads: true })).length > 0
         },
-        network: async () => (options.isolate === true ? createIsolatedNetwork(Number(port), relay !== undefined) : hostNetwork),
+        network: async () =>
+          options.isolate === true
+            ? createIsolatedNetwork({
+                apiPort: Number(port),
+                controlSocket: host.controlSocket,
+                namespace,
+                acceptsConnections: relay !== undefined
+              })
+            : hostNetwork,
         freeLeases: async user => freeLeases(client, user, await host.leaseWriters())
       },
       options

@@ -1,6 +1,5 @@
 // Implements the DNS port (lib/io/dns/protocol.ts) with node:dgram and node:net.
 
-import type * as dgram from 'node:dgram'
 import type * as net from 'node:net'
 import { ask, type DeferredReply, definePort, type Flow, type Ref, type Rejection } from '../../../runtime/actor/index.js'
 import type { PortLoader } from '../../../runtime/threads/index.js'
@@ -8,23 +7,19 @@ import { AddressTable, bind, errorToRejection } from '../../network/index.js'
 import type { SocketAddress, Transport } from '../../sockets/index.js'
 import { openTcp, openUdp } from '../../sockets/node/index.js'
 import { type DnsOwner, type DnsProtocol, type DnsQuestion, type DnsResponse, forwardingNameserver } from '../index.js'
-import { addLengthPrefix, forwardQuery, hostNameserver, resolveExternalCname } from './forwarding.js'
+import { forwardQuery, hostNameserver, resolveExternalCname } from './forwarding.js'
 import { datagramBytesOf, encodeResponse, messageBytesMax, readQuery } from './message.js'
+import { handleConnection, handleDatagram, type QueryHandler } from './transports.js'
 
 const ownerTimeoutMs = 2_000 // Resolvers retry after 5 s.
 const pendingQueriesMax = 4_096 // The limit is per owner. Further queries are dropped, and their clients retry.
 const forwardedMax = 512 // The limit on forwarded queries in flight per owner, each of which holds a socket. Further queries fail.
 const connectionsMax = 256
-const idleTimeoutMs = 10_000 // Idle timeout for a TCP connection.
-const pipelinedMax = 16 // The limit on pending queries per TCP connection. Reading pauses at the limit.
 
 interface PendingQuery {
   readonly question: DnsQuestion
   reply(result: DnsResponse | 'SERVFAIL'): void
 }
-
-/** Sends the response to a query, immediately or later. Returns false if the query is dropped. */
-type QueryHandler = (message: Buffer, transport: Transport, client: string, send: (response: Buffer) => void) => boolean
 
 interface DnsEvents {
   asked(asked: PendingQuery): void
@@ -128,40 +123,3 @@ const withCloseCallback = (socket: { close(): unknown }, onClosed: () => void) =
     onClosed()
   }
 })
-
-function handleDatagram(bytes: Buffer, client: dgram.RemoteInfo, socket: dgram.Socket, handleQuery: QueryHandler): void {
-  if (client.port !== 0)
-    handleQuery(bytes, 'UDP', client.address, response => socket.send(response, client.port, client.address, () => undefined))
-}
-
-/**
- * Serves length-prefixed messages (RFC 1035, 4.2.2). A client that half-closes the connection still gets its responses.
- * A client that does not read its responses is blocked.
- */
-function handleConnection(socket: net.Socket, handleQuery: QueryHandler): void {
-  let length: number | undefined // The length of the next message.
-  let pendingResponses = 0
-  const send = (response: Buffer): void => {
-    socket.write(addLengthPrefix(response), () => {
-      pendingResponses--
-      read()
-    })
-  }
-  const read = (): void => {
-    while (pendingResponses < pipelinedMax && !socket.destroyed) {
-      const bytes: Buffer | null = socket.read(length ?? 2)
-      if (bytes === null) break
-      const isComplete = bytes.length === (length ?? 2) // At the end of the stream, Node may return fewer bytes than requested.
-      if (isComplete && length === undefined && bytes.readUInt16BE(0) > 0) length = bytes.readUInt16BE(0)
-      else if (isComplete && length !== undefined && handleQuery(bytes, 'TCP', socket.remoteAddress ?? '', send)) {
-        length = undefined
-        pendingResponses++
-      } else socket.destroy()
-    }
-    if (pendingResponses === 0 && socket.readableEnded) socket.end()
-  }
-  socket.setTimeout(idleTimeoutMs, () => socket.destroy())
-  socket.on('error', () => undefined)
-  socket.on('readable', read)
-  socket.on('end', read)
-}
