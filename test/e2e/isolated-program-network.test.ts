@@ -118,7 +118,7 @@ t.test('an isolated program reaches Services and pods by name and address, and n
   const podIp = await deploy(cluster, 'mock', 'example.test/mock:1')
   await deploy(cluster, 'module', 'example.test/module')
   await deploy(cluster, 'db', 'example.test/db')
-  await deploy(cluster, 'web', 'busybox', ['sh', '-c', 'echo web >/tmp/index.html; httpd -f -p 8080 -h /tmp'])
+  await deploy(cluster, 'web', 'hashicorp/http-echo', ['/http-echo', '-listen=:8080', '-text=web'])
   const program = await assertCalls(t, cluster, {
     mock: 'mock',
     'mock.default.svc.cluster.local': 'mock',
@@ -181,7 +181,7 @@ t.test('explore runs a mock from `cluster.images`, and the operator gets its res
     eventually: {
       'the response is stored': now => now.list('v1', 'ConfigMap', 'default').every(({ data }) => data?.response !== 'mock') && 'it is not'
     },
-    ...{ plans: ['restart:create*'], clock: true, jobs: 1 }
+    ...{ plans: ['restart:create*'], clock: true, jobs: 1, patienceMs: 5_000 }
   })
   t.ok(report.ok, report.text)
   t.match(report.plans, [{ outcome: 'passed' }])
