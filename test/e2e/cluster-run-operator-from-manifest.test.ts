@@ -232,8 +232,9 @@ t.test(
     await Promise.all([unisolated, withoutWebhooks].map(waitForLeaseStatus))
     t.strictSame([unisolated.fixedPorts(), second.fixedPorts()], [[port], []])
     await Promise.all([unisolated, withoutWebhooks, second].map(program => program.stop()))
-    t.equal((await runScript('cat /var/run/secrets/kubernetes.io/serviceaccount/namespace', { namespace: 'shops' })).log, 'shops')
-    t.match((await runScript('cat /tmp/k8s-webhook-server/serving-certs/tls.crt', manifests)).log, /^-----BEGIN CERTIFICATE/)
+    const printFile = (path: string): string => `process.stdout.write(fs.readFileSync('${path}'))`
+    t.equal((await runScript(printFile('/var/run/secrets/kubernetes.io/serviceaccount/namespace'), { namespace: 'shops' })).log, 'shops')
+    t.match((await runScript(printFile('/tmp/k8s-webhook-server/serving-certs/tls.crt'), manifests)).log, /^-----BEGIN CERTIFICATE/)
   }
 )
 
