@@ -152,6 +152,10 @@ export const layout: Readonly<Record<string, Folder>> = {
     packages: ['re2js']
   },
   'lib/kubernetes/network': { imports: ports },
+  'lib/kubernetes/container-environment': {
+    imports: ['lib/runtime/std', ...of('kubernetes', 'object network')],
+    types: ['lib/kubernetes/kinds']
+  },
   'lib/kubernetes/health': {
     imports: [...base, ...of('kubernetes', 'names object')],
     types: ['lib/runtime/trace', 'lib/kubernetes/network']
@@ -182,7 +186,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/kubernetes/controllers': { imports: [...component, 'lib/kubernetes/scheduler'] },
   // The kubelet uses the scheduler's checks to admit pods.
   'lib/kubernetes/kubelet': {
-    imports: [...component, 'lib/runtime/protobuf', ...of('kubernetes', 'yaml scheduler')],
+    imports: [...component, 'lib/runtime/protobuf', ...of('kubernetes', 'yaml scheduler container-environment')],
     parts: [
       ...[
         'sandbox-and-container-config',

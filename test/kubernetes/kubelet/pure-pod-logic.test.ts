@@ -4,6 +4,7 @@ import t from 'tap'
 import { LogBuffer, logBytesMax } from '../../../lib/containers/runtime/log-buffer.js'
 import { cgroupFiles } from '../../../lib/containers/stand-in/cgroup.js'
 import { containerSystemFiles } from '../../../lib/containers/stand-in/etc-and-proc-files.js'
+import { buildEnvironment, expandVariables, resourceValue, serviceVariables } from '../../../lib/kubernetes/container-environment/index.js'
 import { resizeStrategy } from '../../../lib/kubernetes/kinds/core/pod-resize.js'
 import {
   beforeSubresourceUpdate,
@@ -30,8 +31,6 @@ import {
 } from '../../../lib/kubernetes/kubelet/crash-back-off.js'
 import { checkStorageLimits, limitedVolumes } from '../../../lib/kubernetes/kubelet/eviction/local-storage.js'
 import { PodAddressAllocator } from '../../../lib/kubernetes/kubelet/index.js'
-import { resourceValue } from '../../../lib/kubernetes/kubelet/inputs/downward-api.js'
-import { buildEnvironment, expandVariables, serviceVariables } from '../../../lib/kubernetes/kubelet/inputs/environment.js'
 import { planPod } from '../../../lib/kubernetes/kubelet/pod-sync-plan.js'
 import { PodAllocation, type ResizeRejection } from '../../../lib/kubernetes/kubelet/pods/resize.js'
 import {

@@ -2,6 +2,7 @@
 // container ID is random.
 
 import { getOwn } from '../../../runtime/std/index.js'
+import { expandVariables } from '../../container-environment/index.js'
 import type { Container, Pod, Volume } from '../../kinds/index.js'
 import { withSecondaryAddress } from '../../network/index.js'
 import { milliValue, quantity, unitValue } from '../../object/index.js'
@@ -15,7 +16,6 @@ import type {
   VolumeFiles
 } from '../container-runtime-interface.js'
 import { containersOf, isSidecar } from '../container-state-snapshot.js'
-import { expandVariables } from '../inputs/environment.js'
 import { capacityDefault } from '../node/build-node-status-and-lease.js'
 import type { ContainerAllocateResponse } from '../plugins/device-plugins/messages.js'
 import { formatPod, type PodHost } from '../pod-worker-dependencies.js'

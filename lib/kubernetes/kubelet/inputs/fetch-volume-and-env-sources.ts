@@ -3,14 +3,14 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Resource, resourcePath, resources } from '../../client/index.js'
+import type { DownwardApiContext } from '../../container-environment/index.js'
+import { buildEnvironment, type EnvironmentResult, environmentSources, serviceVariables } from '../../container-environment/index.js'
 import type { ConfigMap, Container, Pod, Secret } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
 import type { PodHost } from '../pod-worker-dependencies.js'
 import type { TokenSpec } from '../volumes/volume-files.js'
 import { fetchDeviceEnv } from './device-env-variables.js'
-import type { DownwardApiContext } from './downward-api.js'
 import { fetchFileValues } from './env-files.js'
-import { buildEnvironment, type EnvironmentResult, environmentSources, serviceVariables } from './environment.js'
 
 const tokenAgeMsMax = 24 * 3_600_000
 const renewalJitterMs = 10_000

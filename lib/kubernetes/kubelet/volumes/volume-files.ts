@@ -6,12 +6,12 @@
 // unsupported volume type fails with an error that names the type, so no volume merely appears to be mounted.
 
 import { decodeBase64 } from '../../../runtime/std/index.js'
+import type { EnvSourceLookup } from '../../container-environment/index.js'
+import { type DownwardApiContext, fallbackLimits, fieldValue, resourceValue } from '../../container-environment/index.js'
 import type { DownwardFile, KeyToPath, Pod, ProjectedSource, Volume } from '../../kinds/index.js'
 import { quantity, setOwn, unitValue } from '../../object/index.js'
 import { claimNameOf, localVolumesPath } from '../../volumes/index.js'
 import type { VolumeFiles } from '../container-runtime-interface.js'
-import { type DownwardApiContext, fallbackLimits, fieldValue, resourceValue } from '../inputs/downward-api.js'
-import type { EnvSourceLookup } from '../inputs/environment.js'
 import { defaultHandlers } from '../node/runtime-handlers.js'
 import type { PublishedVolume } from '../plugins/csi/csi-drivers.js'
 import { type ClaimedVolume, type ClaimLocation, resolveClaimLocation } from './claimed-volume.js'

@@ -1,9 +1,9 @@
 // Builds a container's environment and expands `$(NAME)` in its command, like upstream's makeEnvironmentVariables. The
 // functions are pure: the caller fetches the required ConfigMaps and Secrets and passes them in.
 
-import { decodeBase64, decodeUtf8, joinHostPort } from '../../../runtime/std/index.js'
-import type { ConfigMap, Container, EnvVar, Pod, Secret, Service } from '../../kinds/index.js'
-import { setOwn } from '../../object/index.js'
+import { decodeBase64, decodeUtf8, joinHostPort } from '../../runtime/std/index.js'
+import type { ConfigMap, Container, EnvVar, Pod, Secret, Service } from '../kinds/index.js'
+import { setOwn } from '../object/index.js'
 import { type DownwardApiContext, fallbackLimits, fieldValue, resourceValue } from './downward-api.js'
 
 export interface EnvSourceLookup {

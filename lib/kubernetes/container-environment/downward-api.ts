@@ -1,9 +1,9 @@
 // Pure functions for the downward API, through which a pod reads its own fields with fieldRef and resourceFieldRef.
 
-import { getOwn } from '../../../runtime/std/index.js'
-import type { Container, Pod, ResourceList } from '../../kinds/index.js'
-import { withSecondaryAddress } from '../../network/index.js'
-import { parseQuantity, quantity } from '../../object/index.js'
+import { getOwn } from '../../runtime/std/index.js'
+import type { Container, Pod, ResourceList } from '../kinds/index.js'
+import { withSecondaryAddress } from '../network/index.js'
+import { parseQuantity, quantity } from '../object/index.js'
 
 export interface DownwardApiContext {
   readonly nodeName: string

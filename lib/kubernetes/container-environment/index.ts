@@ -1,0 +1,11 @@
+// Computes a container's environment variables and the values of the downward API.
+
+export { type DownwardApiContext, fallbackLimits, fieldValue, resourceValue } from './downward-api.js'
+export {
+  buildEnvironment,
+  type EnvironmentResult,
+  type EnvSourceLookup,
+  environmentSources,
+  expandVariables,
+  serviceVariables
+} from './environment.js'
