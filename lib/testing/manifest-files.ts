@@ -20,12 +20,32 @@ export type Customize = (files: readonly ManifestFile[], kustomization: Kubernet
 const kustomizations = ['kustomization.yaml', 'kustomization.yml', 'Kustomization']
 const depthMax = 8 // The depth is limited because a kustomization may list itself.
 
-/** Throws an Error that names the option and the file. Without `customize`, resources are taken as they are. */
-export function readManifestFiles(option: string, paths: string | readonly string[], customize?: Customize): readonly ManifestFile[] {
+interface Reader {
+  readonly customize: Customize | undefined
+  readonly skip: ((problem: string) => void) | undefined
+}
+
+export const findKustomization = (folder: string): string | undefined => kustomizations.map(name => join(folder, name)).find(fs.existsSync)
+
+export const skipWithNotice =
+  (notify: (text: string) => void) =>
+  (problem: string): void =>
+    notify(`Skipped: ${problem}.`)
+
+/**
+ * Throws an Error that names the option and the file. Without `customize`, resources are taken as they are. With `skip`, a
+ * kustomization's missing and remote resources are passed to it, and the result may be empty.
+ */
+export function readManifestFiles(
+  option: string,
+  paths: string | readonly string[],
+  customize?: Customize,
+  skip?: Reader['skip']
+): readonly ManifestFile[] {
   try {
     return [paths].flat().flatMap(path => {
-      const files = readPath(path, depthMax, customize)
-      if (files.every(({ objects }) => objects.length === 0)) throw new Error(`no manifests found in ${path}`)
+      const files = readPath(path, depthMax, { customize, skip })
+      if (skip === undefined && files.every(({ objects }) => objects.length === 0)) throw new Error(`no manifests found in ${path}`)
       return files
     })
   } catch (error) {
@@ -33,35 +53,41 @@ export function readManifestFiles(option: string, paths: string | readonly strin
   }
 }
 
-function readPath(path: string, depthLeft: number, customize: Customize | undefined): readonly ManifestFile[] {
+function readPath(path: string, depthLeft: number, reader: Reader): readonly ManifestFile[] {
   const stats = fs.statSync(path, { throwIfNoEntry: false })
   if (stats === undefined) throw new Error(`${path} not found in ${process.cwd()}`)
   // Each cluster of an exploration reads the file again, and a pipe can be read only once.
   if (!stats.isDirectory() && !stats.isFile()) throw new Error(`${path} is not a regular file: save the manifests to a file first`)
   if (stats.isFile())
-    return kustomizations.includes(basename(path)) ? readKustomization(path, depthLeft, customize) : [{ path, objects: readObjects(path) }]
+    return kustomizations.includes(basename(path)) ? readKustomization(path, depthLeft, reader) : [{ path, objects: readObjects(path) }]
   const names = fs
     .readdirSync(path)
     .filter(name => !name.startsWith('.'))
     .sort()
   const kustomization = kustomizations.find(name => names.includes(name))
-  if (kustomization !== undefined) return readKustomization(join(path, kustomization), depthLeft, customize)
+  if (kustomization !== undefined) return readKustomization(join(path, kustomization), depthLeft, reader)
   if (names.includes('Chart.yaml')) throw new Error(`${path} is a Helm chart: pass the output of \`helm template --include-crds\``)
   const files = names.filter(name => /\.(ya?ml|json)$/i.test(name))
   const isFolder = (name: string): boolean => name !== 'node_modules' && fs.lstatSync(join(path, name)).isDirectory()
   const selected = files.length > 0 || depthLeft === 0 ? files : names.filter(isFolder)
-  return selected.flatMap(name => readPath(join(path, name), depthLeft - 1, customize))
+  return selected.flatMap(name => readPath(join(path, name), depthLeft - 1, reader))
 }
 
-function readKustomization(path: string, depthLeft: number, customize: Customize | undefined): readonly ManifestFile[] {
+function readKustomization(path: string, depthLeft: number, reader: Reader): readonly ManifestFile[] {
   if (depthLeft <= 0) throw new Error(`${dirname(path)}: kustomizations are nested too deeply`)
   return readYamlFile(path).flatMap(kustomization => {
     const listed: readonly string[] = [kustomization.bases ?? [], kustomization.resources ?? []].flat().map(String)
-    const remote = listed.find(resource => /^(\w+:\/\/|git@|github\.com\/)/.test(resource))
-    if (remote !== undefined)
-      throw new Error(`${path} lists ${remote}, which kabuki does not download: pass the output of \`kustomize build\``)
-    const files = listed.flatMap(resource => readPath(join(dirname(path), resource), depthLeft - 1, customize))
-    return customize?.(files, kustomization, path) ?? files
+    const files = listed.flatMap(resource => {
+      const isRemote = /^(\w+:\/\/|git@|github\.com\/)/.test(resource)
+      const target = join(dirname(path), resource)
+      if (reader.skip !== undefined && (isRemote || !fs.existsSync(target))) {
+        reader.skip(`${path} lists ${resource}, which ${isRemote ? 'kabuki does not download' : 'does not exist'}`)
+        return []
+      }
+      if (isRemote) throw new Error(`${path} lists ${resource}, which kabuki does not download: pass the output of \`kustomize build\``)
+      return readPath(target, depthLeft - 1, reader)
+    })
+    return reader.customize?.(files, kustomization, path) ?? files
   })
 }
 

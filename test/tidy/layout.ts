@@ -510,15 +510,13 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...base,
       'lib/runtime/threads',
       ...of('io', 'control/node dns/node network process/node namespace/node'),
-      'lib/kubernetes/exec',
-      'lib/kubernetes/object',
-      'lib/kubernetes/yaml',
+      ...of('kubernetes', 'container-environment exec object yaml'),
       'lib/faults',
       'lib/checkers',
       'lib/topology',
       'lib/cluster'
     ],
-    types: ['lib/kubernetes/apiserver'],
+    types: of('kubernetes', 'apiserver kinds'),
     node: true
   },
   'lib/explore/analysis': {

@@ -30,7 +30,8 @@ export async function install(
   client: Client,
   { namespace, objects, grants }: Installation,
   group: string,
-  address: WebhookAddress | undefined
+  address: WebhookAddress | undefined,
+  beforeWebhooks: () => unknown
 ): Promise<readonly BoundRole[] | undefined> {
   for (const name of new Set([namespace, ...objects.flatMap(({ object }) => object.metadata.namespace ?? [])]))
     await client.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }).catch(ignoreStatus(409))
@@ -38,6 +39,7 @@ export async function install(
   const others = objects.filter(item => !isWebhook(item))
   await applyAll(client, others, address)
   const roles = grants && (await bindRoles(client, grants, group))
+  await beforeWebhooks()
   // Webhooks are installed last, because they reject requests until the program runs.
   await applyAll(client, objects.filter(isWebhook), address)
   return roles

@@ -35,6 +35,17 @@ export const hasKindIn =
 export const subjectsOf = (object: KubernetesObject): readonly RbacSubject[] =>
   hasKindIn(bindingKinds)(object) ? (object.subjects ?? []) : []
 
+/** controller-gen gives a Role a namespace that its binding lacks, and leaves it to kustomize to move both. Returns such namespaces. */
+export function placeholderRoleNamespaces(objects: readonly KubernetesObject[]): string[] {
+  const bindings = objects.filter(hasKindIn(['RoleBinding']))
+  const isBoundIn = (role: KubernetesObject, namespace: string | undefined): boolean =>
+    bindings.some(
+      ({ metadata, roleRef }) => metadata.namespace === namespace && roleRef?.kind === 'Role' && roleRef.name === role.metadata.name
+    )
+  const roles = objects.filter(hasKindIn(['Role'])).filter(role => isBoundIn(role, undefined) && !isBoundIn(role, role.metadata.namespace))
+  return roles.flatMap(({ metadata }) => metadata.namespace ?? [])
+}
+
 /** Moves an object, and the service accounts that it binds, to the namespace `to` if they are in one of `from` or name none. */
 export function moveToNamespace(object: KubernetesObject, from: readonly (string | undefined)[], to: string): KubernetesObject {
   const mapNamespace = (namespace: string | undefined): string => (!namespace || from.includes(namespace) ? to : namespace)

@@ -82,6 +82,21 @@ export function restoreEnvArgs(env: Readonly<Record<string, string>>): readonly 
   return dropped.length === 0 ? [] : [findTool('env'), '--', ...dropped.map(([name, value]) => `${name}=${value}`)]
 }
 
+/** The script's arguments are the paths of `hostname`, `cat` and `mount`, a host name, the path for a hosts file, and a command. */
+const hostNameScript =
+  '"$1" "$4" && { echo "127.0.0.1 localhost $4"; "$2" /etc/hosts; } > "$5" && "$3" -n --bind "$5" /etc/hosts && shift 5 && exec "$@"'
+
+/** Extends a prefix from `podMountPrefix`, where possible, so that the command has its own host name and can resolve it. */
+export async function hostNamePrefix(prefix: readonly string[], name: string | undefined, folder: string): Promise<readonly string[]> {
+  if (prefix.length === 0 || name === undefined) return prefix
+  const args = [...['hostname', 'cat', 'mount'].map(findTool), name, join(folder, 'pod-hosts')]
+  return (
+    (await firstWorkingPrefix([
+      [...prefix, findTool('unshare'), '--uts', '--mount', '/bin/sh', '-c', hostNameScript, 'kabuki', ...args]
+    ])) ?? prefix
+  )
+}
+
 /** Returns whether the folder exists now. It is never removed, because other programs may have something mounted on it. */
 function makeMountPoint(folder: string): boolean {
   try {

@@ -21,10 +21,11 @@ import {
   requireUnix
 } from '../../runtime/platform/index.js'
 import type { BoundRole } from './apply-installation.js'
-import { podMountPrefix, restoreEnvArgs } from './linux-namespaces.js'
+import { hostNamePrefix, podMountPrefix, restoreEnvArgs } from './linux-namespaces.js'
 import type { FailedCall } from './network/failed-calls.js'
 import { hostNetwork, type ProgramNetwork } from './network/program-network.js'
 import { type ClockHost, ProgramClock } from './program-clock.js'
+import type { ProgramPod } from './program-pod.js'
 import { checkOptions, type OptionTypes } from './validate-options.js'
 import { type WebhookBackend, type WebhookRelay, webhookPortDefault } from './webhook-relay.js'
 
@@ -56,6 +57,7 @@ export interface ProgramTemplate {
   /** The files in the program's folder at each start, apart from its kubeconfig. */
   readonly files: Readonly<Record<string, string>>
   readonly relay: WebhookRelay | undefined
+  readonly pod: ProgramPod | undefined
   readonly programs: Programs
   readonly clock: ClockHost
   /** Creates a user. Returns its name, the text of its kubeconfig and, with `inCluster`, the files of its service account. */
@@ -216,7 +218,9 @@ export class Program {
     this.#throwIfStopped()
     checkOptions('replica', options, { ...replicaOptionTypes, command: undefined })
     const template = this.#template
-    return Program.of(options.command === undefined ? template : { ...template, words: template.wordsOf(options.command) }, options)
+    // Another version takes the program's place, so it keeps the Pod and any lock that the Pod owns.
+    const changes = options.command === undefined ? { pod: template.pod?.replica() } : { words: template.wordsOf(options.command) }
+    return Program.of({ ...template, ...changes }, options)
   }
 
   /** Returns the host ports that the program listens on and that a second copy could not use. */
@@ -266,6 +270,7 @@ export class Program {
       this.webhooks.length > 0 ? this.dir : undefined,
       this.#network.resolvConf
     )
+    this.#podMountPrefix = await hostNamePrefix(this.#podMountPrefix, this.#template.pod?.name, dirname(this.dir))
     if (login !== undefined) requireUnix('in-cluster login')
     if (login !== undefined && this.#podMountPrefix.length === 0)
       throw new Error('in-cluster login requires Linux, `unshare` and permission to create a mount namespace')
@@ -285,7 +290,14 @@ export class Program {
       )
     const command = this.#template.words.map(fillPlaceholders)
     const templateEnv = Object.fromEntries(Object.entries(this.#template.env).map(([name, value]) => [name, fillPlaceholders(value)]))
-    const env = { ...baseVariables(this.dir, this.dir), KUBECONFIG: this.kubeconfig, ...templateEnv, ...this.#clock.env(templateEnv) }
+    const podEnv = await this.#template.pod?.prepare(templateEnv)
+    const env = {
+      ...podEnv,
+      ...baseVariables(this.dir, this.dir),
+      KUBECONFIG: this.kubeconfig,
+      ...templateEnv,
+      ...this.#clock.env(templateEnv)
+    }
     const inPod = this.#podMountPrefix.length === 0 ? [] : [...this.#podMountPrefix, ...restoreEnvArgs(env)]
     const started = await ProcessGroup.start(commandLineOf([...this.#network.words, ...inPod, ...command]), {
       env,

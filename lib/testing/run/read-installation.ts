@@ -2,23 +2,24 @@
 //
 // They can be kubebuilder's `config`, a release file or `helm template` output. Bad files are reported before a cluster starts.
 
-import { existsSync } from 'node:fs'
-import { basename, dirname, join, resolve } from 'node:path'
 import { isCustomResource, isMap } from '../../kubernetes/object/index.js'
 import type { KubernetesObject } from '../client.js'
-import { type ManifestFile, readManifestFiles, readYamlFile, toManifest } from '../manifest-files.js'
+import { type ManifestFile, readManifestFiles, skipWithNotice, toManifest } from '../manifest-files.js'
 import {
   bindingKinds,
   hasKindIn,
   installedKinds,
   moveToNamespace,
   namespacePlaceholder,
+  placeholderRoleNamespaces,
   roleKinds,
   subjectsOf,
   webhookKinds,
   workloadKinds
 } from './installed-kinds.js'
-import { applyKustomization } from './kustomization.js'
+import { findKubebuilderProject, type KubebuilderProject, readManager, readUnpatchedManager } from './kubebuilder-project.js'
+import { applyKustomization, kustomizeWithWorkloads } from './kustomization.js'
+import { containersOf, findOperatorDeployment, type OperatorDeployment, variablesFromField } from './operator-deployment.js'
 import { findOperatorGrants, type RoleGrant } from './operator-roles.js'
 
 /** Paths of files, folders or kustomizations, or objects. */
@@ -33,6 +34,11 @@ export interface InstallOptions {
   readonly webhooks?: Manifests
   /** The program's namespace. Default: the one in its manifests, or else `default`. */
   readonly namespace?: string
+  /**
+   * Gives the program the variables of its Deployment in the manifests, and creates its Pod. A name chooses among several Deployments.
+   * Default: false for `run`, and true for `explore`.
+   */
+  readonly deployment?: boolean | string
   /** Environment variables to set in addition to PATH, HOME, TMPDIR and KUBECONFIG. */
   readonly env?: Readonly<Record<string, string>>
 }
@@ -47,6 +53,10 @@ export interface Installation {
   readonly env: Readonly<Record<string, string>>
   /** The objects that are not installed, such as `Deployment manager`. */
   readonly skipped: readonly string[]
+  /** Undefined unless the option `deployment` is set and the manifests have one. */
+  readonly deployment: OperatorDeployment | undefined
+  /** Describes the parts of kustomizations that may affect the Deployment and were not applied. */
+  readonly notices: readonly string[]
 }
 
 export interface SourcedObject {
@@ -60,53 +70,68 @@ const expectedKinds = {
   webhooks: { kinds: webhookKinds, text: 'webhook configuration' }
 }
 const namespacePattern = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/
-const configDepthMax = 4 // This is deep enough for a path such as config/components/crd/bases/shops.yaml.
 
 /** Throws an Error that names the option and the file. */
 export function readInstallation(options: InstallOptions): Installation {
   if (options.namespace !== undefined && !namespacePattern.test(options.namespace))
     throw new Error(`namespace: ${JSON.stringify(options.namespace)} is not a valid namespace name`)
-  const files = new Map<string, readonly ManifestFile[]>() // The same large file may be passed for all three options.
-  const readFor = (option: keyof typeof expectedKinds): SourcedObject[] => readOption(option, options[option], files)
+  if (!['undefined', 'boolean', 'string'].includes(typeof options.deployment)) throw new TypeError('deployment must be a boolean or a name')
+  const notices = new Set<string>()
+  const skip = skipWithNotice(text => notices.add(text))
+  const cache = new Map<string, readonly ManifestFile[]>() // The same large file may be passed for all three options.
+  const readFiles = (option: string, path: string): readonly ManifestFile[] => {
+    const files = cache.get(path) ?? readManifestFiles(option, path, options.deployment ? kustomizeWithWorkloads(skip) : applyKustomization)
+    cache.set(path, files)
+    return files
+  }
+  const readFor = (option: keyof typeof expectedKinds): SourcedObject[] => readOption(option, options[option], readFiles)
   const [crds, rbac] = [readFor('crds'), readFor('rbac')]
   const entries = [...crds, ...rbac, ...readFor('webhooks')]
   const project = findKubebuilderProject([options.rbac ?? [], options.crds ?? []].flat())
   // ENABLE_WEBHOOKS=false tells kubebuilder's main.go not to serve webhooks.
   const mayHaveWebhooks = options.webhooks === undefined && options.env?.ENABLE_WEBHOOKS !== 'false'
   if (mayHaveWebhooks && !entries.some(({ object }) => hasKindIn(webhookKinds)(object)))
-    entries.push(...readOption('webhooks', project.webhooks, files))
-  const manifestNamespace = namespaceIn(entries.map(({ object }) => object))
+    entries.push(...readOption('webhooks', project.webhooks, readFiles))
+  const name = typeof options.deployment === 'string' ? options.deployment : undefined
+  const isCandidate = (object: KubernetesObject): boolean => name === undefined || !isWorkload(object) || object.metadata.name === name
+  const manifestNamespace = namespaceIn(entries.map(({ object }) => object).filter(isCandidate))
   const namespace =
     options.namespace ?? (manifestNamespace === namespacePlaceholder ? project.namespace : undefined) ?? manifestNamespace ?? 'default'
-  const relocate = ({ object }: SourcedObject): KubernetesObject =>
-    moveToNamespace(object, [manifestNamespace, namespacePlaceholder], namespace)
+  const from = [manifestNamespace, namespacePlaceholder, ...placeholderRoleNamespaces(rbac.map(({ object }) => object))]
+  const relocate = ({ object }: SourcedObject): KubernetesObject => moveToNamespace(object, from, namespace)
   const relocated = entries.map(item => ({ ...item, object: relocate(item) }))
   const distinct = [...new Map(relocated.map(item => [keyOf(item.object), item])).values()]
   const all = distinct.map(({ object }) => object)
+  const unnamed = options.deployment && !all.some(isWorkload) ? readManager(project, skip) : []
+  const manager = unnamed.map(object => moveToNamespace(object, [object.metadata.namespace], namespace))
+  const found = options.deployment ? findOperatorDeployment([...all, ...manager], name) : undefined
+  const deployment = found && { ...found, workload: moveToNamespace(found.workload, [found.workload.metadata.namespace], namespace) }
   return {
     namespace,
+    deployment,
+    notices: [...notices],
     objects: installedKinds.flatMap(kind => distinct.filter(({ object }) => hasKindIn([kind])(object))),
-    grants: options.rbac === undefined ? undefined : findOperatorGrants(rbac.map(relocate), all.filter(hasKindIn(workloadKinds))),
-    env: Object.fromEntries([...(project.variables ?? []), ...all.flatMap(namespaceVariablesOf)].map(name => [name, namespace])),
+    grants: options.rbac === undefined ? undefined : findOperatorGrants(rbac.map(relocate), all.filter(isWorkload).filter(isCandidate)),
+    env: Object.fromEntries(namespaceVariables(all, project, deployment).map(variable => [variable, namespace])),
     skipped: all.filter(object => !hasKindIn(installedKinds)(object)).map(kindAndName)
   }
 }
 
 export const kindAndName = ({ kind, metadata }: KubernetesObject): string => `${kind} ${metadata.name}`
 
+const isWorkload = hasKindIn(workloadKinds)
+
 const keyOf = (object: KubernetesObject): string => `${kindAndName(object)} ${object.metadata.namespace} ${isCustomResource(object)}`
 
 function readOption(
   option: keyof typeof expectedKinds,
   manifests: Manifests | undefined,
-  cache: Map<string, readonly ManifestFile[]>
+  readFiles: (option: string, path: string) => readonly ManifestFile[]
 ): SourcedObject[] {
   const list = [manifests ?? []].flat()
   const entries = list.flatMap((item): readonly SourcedObject[] => {
     if (typeof item !== 'string') return [{ source: option, object: toManifest(option, item) }]
-    const files = cache.get(item) ?? readManifestFiles(option, item, applyKustomization)
-    cache.set(item, files)
-    return files.flatMap(({ path, objects }) => objects.map(object => ({ source: `${option}: ${path}`, object })))
+    return readFiles(option, item).flatMap(({ path, objects }) => objects.map(object => ({ source: `${option}: ${path}`, object })))
   })
   for (const item of entries) validateObject(item)
   const { kinds, text } = expectedKinds[option]
@@ -135,45 +160,20 @@ function namespaceIn(objects: readonly KubernetesObject[]): string | undefined {
   return [...ofKinds(workloadKinds), ...ofKinds(['ServiceAccount']), ...ofSubjects, ...ofKinds(['Role'])].find(Boolean)
 }
 
-interface Project {
-  readonly namespace?: string
-  readonly webhooks?: string
-  readonly variables?: readonly string[]
-}
-
-/** Returns the settings that `make deploy` would add, if one of the paths is inside a kubebuilder project's `config`. */
-function findKubebuilderProject(manifests: readonly (string | KubernetesObject)[]): Project {
-  const ancestors = (path: string, depth: number): readonly string[] =>
-    depth === 0 ? [] : [dirname(path), ...ancestors(dirname(path), depth - 1)]
-  const folders = manifests.flatMap(item => (typeof item === 'string' ? ancestors(resolve(item), configDepthMax) : []))
-  const config = folders.find(folder => basename(folder) === 'config')
-  if (config === undefined) return {}
-  const path = join(config, 'default', 'kustomization.yaml')
-  const [deployed] = tryReadDocuments(path)
-  const listed = [deployed?.resources ?? [], deployed?.bases ?? []].flat().map(item => resolve(dirname(path), String(item)))
-  const candidates = (deployed === undefined ? [join(config, 'webhook')] : listed).filter(folder => basename(folder) === 'webhook')
-  const webhooks = candidates.find(folder => existsSync(join(folder, 'manifests.yaml')))
-  const manager = folders.slice(0, folders.indexOf(config) + 1).flatMap(folder => tryReadDocuments(join(folder, 'manager', 'manager.yaml')))
+/** Returns the variables that any container sets to its namespace, unless the operator's container has another value for them. */
+function namespaceVariables(
+  objects: readonly KubernetesObject[],
+  project: KubebuilderProject,
+  deployment: OperatorDeployment | undefined
+): string[] {
+  const field = 'metadata.namespace'
+  const namesIn = (list: readonly KubernetesObject[]): string[] =>
+    list
+      .filter(isWorkload)
+      .flatMap(containersOf)
+      .flatMap(container => variablesFromField(container, field))
   // The user did not name manager.yaml, so its WATCH_NAMESPACE must not narrow what the operator watches.
-  const variables = manager.flatMap(namespaceVariablesOf).filter(name => !/WATCH/.test(name))
-  return { variables, ...(deployed?.namespace && { namespace: deployed.namespace }), ...(webhooks !== undefined && { webhooks }) }
-}
-
-/** The user did not name this file, so it may be missing or be a template. */
-function tryReadDocuments(path: string): readonly KubernetesObject[] {
-  try {
-    return readYamlFile(path)
-  } catch {
-    return []
-  }
-}
-
-interface Container {
-  readonly env?: readonly { readonly name: string; readonly valueFrom?: { readonly fieldRef?: { readonly fieldPath?: string } } }[]
-}
-
-function namespaceVariablesOf(object: KubernetesObject): readonly string[] {
-  const containers: readonly Container[] = hasKindIn(workloadKinds)(object) ? (object.spec?.template?.spec?.containers ?? []) : []
-  const variables = containers.flatMap(({ env }) => env ?? [])
-  return variables.filter(({ valueFrom }) => valueFrom?.fieldRef?.fieldPath === 'metadata.namespace').map(({ name }) => name)
+  const names = [...namesIn(readUnpatchedManager(project)).filter(name => !/WATCH/.test(name)), ...namesIn(objects)]
+  const others = deployment?.container.env?.filter(({ valueFrom }) => valueFrom?.fieldRef?.fieldPath !== field) ?? []
+  return names.filter(name => !others.some(other => other.name === name))
 }

@@ -9,6 +9,7 @@ import type { Client } from '../client.js'
 import type { Account } from '../user-kubeconfigs.js'
 import { install, webhooksOf } from './apply-installation.js'
 import { createIsolatedNetwork, hostNetwork } from './network/program-network.js'
+import { createProgramPod } from './program-pod.js'
 import { Program, type Programs, type ReplicaOptions, replicaOptionTypes } from './program-under-test.js'
 import { type InstallOptions, readInstallation } from './read-installation.js'
 import { freeLeases } from './release-leases.js'
@@ -48,6 +49,7 @@ const optionTypes: OptionTypes = {
   ...{ crds: undefined, rbac: undefined, webhooks: undefined, namespace: 'string', env: undefined, cwd: 'string', isolate: 'boolean' },
   inCluster: 'boolean',
   clock: 'boolean',
+  deployment: undefined,
   ...replicaOptionTypes
 }
 const certificateFolders = ['.', `${webhookFolder}/serving-certs`]
@@ -71,11 +73,12 @@ export async function run(host: ProgramHost, command: readonly string[], options
   }
   const { hostname, port } = new URL(host.api)
   const service = options.inCluster && { KUBERNETES_SERVICE_HOST: hostname, KUBERNETES_SERVICE_PORT: port }
+  const pod = installation.deployment && createProgramPod(client, installation.deployment, options.env ?? {})
   try {
-    const roles = await install(client, installation, group, relay && { port: await relay.listen(), ca })
+    const roles = await install(client, installation, group, relay && { port: await relay.listen(), ca }, () => pod?.prepare({}))
     return await Program.of(
       {
-        ...{ words, cwd, group, namespace, roles, webhooks, skipped, relay, identity },
+        ...{ words, cwd, group, namespace, roles, webhooks, skipped, relay, identity, pod },
         env: { PATH: process.env.PATH ?? '', ...service, ...installation.env, ...options.env },
         files: Object.fromEntries(certificateFolders.flatMap(folder => certificates.map(([name, text]) => [`${folder}/${name}`, text]))),
         wordsOf: other => readCommand(other, { ...options, cwd }).words,
