@@ -24,6 +24,20 @@ t.test("`explore` turns a folder's manifests into workload steps, ordered by fil
   t.strictSame(names, ['9-a', '10-b', 'delete-2', 'fur-x', 'web', 'web-2'])
 })
 
+t.test('steps follow a kustomization into subfolders', async t => {
+  const patch = text({ ...object('ConfigMap', 'a'), data: { k: 'v' } })
+  const overlay = text({ resources: ['b.yaml'], namespace: 'shop', namePrefix: 'my-', patches: [{ patch }] })
+  const folder = t.testdir({
+    'kustomization.yaml': 'resources: [more, own.yaml, gone.yaml]',
+    'own.yaml': a,
+    more: { 'kustomization.yaml': overlay, 'b.yaml': a, 'unlisted.yaml': a }
+  })
+  t.strictSame(outline(folder), ['own: a', 'b: my-a'])
+  t.strictSame(readWorkload(join(folder, 'more')).steps, [
+    { name: 'b', objects: [{ ...object('ConfigMap', 'my-a', { namespace: 'shop' }), data: { k: 'v' } }] }
+  ])
+})
+
 t.test('`explore` starts a new workload step when a manifest repeats an object', async t => {
   const folder = t.testdir({
     'all.yaml': text(object('Secret', 's'), object('ConfigMap', 'a'), object('ConfigMap', 'a'), object('Pod', 'p'))
@@ -60,7 +74,7 @@ t.test('bad input produces an error report that locates the problem', async t =>
     'number.yaml': a.replace('"a"', '1'),
     'many.yaml': Array(51).fill(a).join('\n---\n'),
     'accepted.txt': '# ours\r\nmissing:secret:default/a # why\r\nFINDING 1 it differs\r\n',
-    patched: { 'a.yaml': a, 'kustomization.yaml': 'namespace: shop' },
+    patched: { 'a.yaml': a, 'kustomization.yaml': 'resources: [a.yaml]\nimages: [{name: a}]' },
     scripted: { 'steps.mjs': '' }
   })
   const at = (name: string): string => join(folder, name)
@@ -73,7 +87,7 @@ t.test('bad input produces an error report that locates the problem', async t =>
     [{ steps: at('unnamed.yaml') }, /has no metadata\.name/],
     [{ steps: at('number.yaml') }, /put it in quotes/],
     [{ steps: at('many.yaml') }, /51 steps; at most 50/],
-    [{ steps: at('patched') }, /sets namespace.*kubectl kustomize/],
+    [{ steps: at('patched') }, /sets images.*kubectl kustomize/],
     [{ steps: at('scripted') }, /to use a module, pass its file/],
     [{ steps: [] }, /nothing to apply/],
     [{ steps: [{ name: 'a', do() {} }] }, /^step 1 must be/],

@@ -39,7 +39,8 @@ function parseCommandLine(text: string): string[] {
 }
 
 const example = `
-Example:
+Examples:
+  kabuki explore -- ./bin/manager
   kabuki explore config/samples --crds config/crd --rbac config/rbac -- \\
     ./bin/manager --health-probe-bind-address=127.0.0.1:{port}
 
@@ -48,8 +49,12 @@ a private directory. Exit codes: 0 passed, 1 findings, 2 no verdict.\nSee docs/r
 
 export const define = (command: Command): void =>
   void command
-    .usage('[options] <steps> -- <operator...>')
-    .argument('[steps]', 'a directory of manifests (applied in name order), manifest files, or a JS module', parseFilePath)
+    .usage('[options] [steps] -- <operator...>')
+    .argument(
+      '[steps]',
+      'a directory of manifests (applied in name order), manifest files, or a JS module; default: the project’s samples, with its CRDs and roles',
+      parseFilePath
+    )
     .argument('[operator...]', 'the operator’s command line, after --')
     .optionsGroup('Operator:')
     .option('--crds <path>', 'a file or directory with its CustomResourceDefinitions; repeatable', repeatable(parseFilePath))
@@ -65,6 +70,8 @@ export const define = (command: Command): void =>
       'set an environment variable for the operator, which does not inherit yours; repeatable',
       parseEnvVariable
     )
+    .option('--deployment <name>', 'its Deployment, if the manifests have several', parseNonEmpty)
+    .option('--no-deployment', 'neither take variables from its Deployment nor create its Pod')
     .option(
       '--upgrade-from <command>',
       'the whole command line of its old version, in quotes; adds plans that upgrade from it',

@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { buildErrorReport, formatJunitReport, formatReportText, type Report } from '../../../lib/explore/analysis/index.js'
-import { type ExploreOptions, exploreAndReport, isModule, toErrorDetails } from '../../../lib/explore/runner/index.js'
+import { type ExploreOptions, exploreAndReport, isModule, isProject, toErrorDetails } from '../../../lib/explore/runner/index.js'
 import { cacheFolder } from '../../../lib/runtime/platform/index.js'
 import { emptyJunitFile } from '../../format/clear-junit-file.js'
 import { Interruption } from '../../interrupt-signals.js'
@@ -14,7 +14,7 @@ import { ExploreProgress } from './progress.js'
 export interface ExploreFlags
   extends Pick<
     ExploreOptions,
-    'namespace' | 'env' | 'ignore' | 'accept' | 'out' | 'jobs' | 'fields' | 'upgradeFrom' | 'inCluster' | 'clock'
+    'namespace' | 'env' | 'ignore' | 'accept' | 'out' | 'jobs' | 'fields' | 'upgradeFrom' | 'inCluster' | 'clock' | 'deployment'
   > {
   readonly crds?: readonly string[]
   readonly rbac?: readonly string[]
@@ -47,6 +47,7 @@ export async function runExploration(operands: readonly string[], flags: Explore
     const options = { ...(await optionsOf(operands, flags)), signal }
     report = await exploreAndReport(options, {
       isListOnly: flags.list === true,
+      ...(operands.length === options.command.length && { project: '.' }),
       replay: replayCommand,
       onProgress: event => progress.handleEvent(event)
     })
@@ -100,8 +101,12 @@ async function optionsOf(operands: readonly string[], flags: ExploreFlags): Prom
   const paths = operands.slice(0, operands.length - command.length)
   const example = '`kabuki explore steps/ --crds config/crd -- ./bin/manager`'
   if (command.length === 0) throw new Error(withNpxPrefix(`put the operator's command after --, as in ${example}`))
-  if (paths[0] === undefined) throw new Error(withNpxPrefix(`put the steps before --, as in ${example}`))
-  const module = paths.length === 1 && isModule(paths[0]) ? await readStepsModule(paths[0]) : { steps: paths }
+  if (paths.length === 0 && !isProject('.'))
+    throw new Error(
+      withNpxPrefix(`put the steps before --, as in ${example}, or run this in the root of a kubebuilder or operator-sdk project`)
+    )
+  const [first = ''] = paths
+  const module = paths.length === 1 && isModule(first) ? await readStepsModule(first) : { steps: paths }
   return {
     ...module,
     ...passthroughFlags,

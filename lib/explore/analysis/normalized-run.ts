@@ -57,7 +57,7 @@ export class NormalizedRun {
     const phases = phasesOf(run)
     const objectVersions = phases.flatMap(({ changes }) => changes.map(({ object }) => object))
     this.run = run
-    this.names = new NameNormalizer([...(run.secrets ?? []), ...objectVersions], rules.names)
+    this.names = new NameNormalizer([...(run.secrets ?? []), ...(run.programObjects ?? []), ...objectVersions], rules.names)
     this.#rules = rules
     for (const request of phases.flatMap(({ requests }) => requests))
       for (const { revision } of request.changes) this.#requestsByRevision.set(revision, request)

@@ -31,6 +31,8 @@ export interface RecordedRun {
   readonly log: string
   /** The Secrets that existed before the run. Their values must also be redacted from reports. */
   readonly secrets?: readonly ApiObject[]
+  /** The operator's own Pods and their owners. They are not compared, but other objects may contain their names and uids. */
+  readonly programObjects?: readonly ApiObject[]
   /** The writes of all clients. */
   readonly history: readonly HistoryEntry[]
   readonly marks: readonly TimelineMark[]

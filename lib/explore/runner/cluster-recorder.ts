@@ -5,7 +5,7 @@ import type { StoreChangesReply } from '../../cluster/index.js'
 import { callControl, controlSocketPath } from '../../io/control/node/index.js'
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
-import { type CheckOptions, changesOf, type KubernetesObject, type RunningCluster } from '../../testing/index.js'
+import { type CheckOptions, changesOf, isProgramObject, type KubernetesObject, type RunningCluster } from '../../testing/index.js'
 import { isBackgroundRequest, qualifiedResourceOf, type RunPhase, type StoreChange } from '../analysis/index.js'
 import { isInternalFailure } from './machine-overload-detection.js'
 
@@ -48,6 +48,8 @@ export class ClusterRecorder {
   readonly changes: StoreChange[] = []
   /** The Secrets that existed before the run. */
   readonly secrets: readonly ApiObject[]
+  /** The operator's own Pods and their owners. They are hidden from comparisons and invariants. */
+  readonly programObjects: ApiObject[] = []
   /** The idle time that the run has skipped. */
   skippedMs = 0
   readonly #cluster: RunningCluster
@@ -56,6 +58,7 @@ export class ClusterRecorder {
   readonly #touched = new Map<string, ApiObject>()
   /** Kubelets write their nodes all the time, so a node counts only once the operator has written it. */
   readonly #writtenNodes = new Set<string>()
+  readonly #programKeys = new Set<string>()
   #sequence = 0
 
   constructor(cluster: RunningCluster, group: string, baseline: Baseline, since: number, always: CheckOptions['always'] = {}) {
@@ -64,7 +67,7 @@ export class ClusterRecorder {
     this.#stored = new Map(baseline.map(({ key, object }) => [key, object]))
     this.secrets = baseline.flatMap(({ object }) => (object?.kind === 'Secret' ? [object] : []))
     this.checker = new InvariantChecker(always)
-    this.checker.initialize(baseline, since)
+    this.checker.initialize(this.#withoutProgramObjects(baseline), since)
   }
 
   /** The clock for measuring waits, which is real time plus the skipped idle time. */
@@ -91,7 +94,8 @@ export class ClusterRecorder {
     }
     for (let more = true; more; ) {
       const reply = await fetchChanges(this.#cluster, this.revision)
-      const changes = changesOf({ ...reply, changes: reply.changes.filter(({ key }) => !backgroundKeyPattern.test(key)) })
+      const all = changesOf({ ...reply, changes: reply.changes.filter(({ key }) => !backgroundKeyPattern.test(key)) })
+      const changes = this.#withoutProgramObjects(all)
       this.checker.applyChanges(changes, reply.revision)
       for (const change of changes) this.#recordChange(change)
       more = reply.more
@@ -131,6 +135,15 @@ export class ClusterRecorder {
       if (memo?.count !== count) memo = { count, value: compute() }
       return memo.value
     }
+  }
+
+  #withoutProgramObjects(changes: Baseline): Baseline {
+    for (const { key, object } of changes)
+      if (object !== undefined && isProgramObject(object)) {
+        this.#programKeys.add(key)
+        if (!this.programObjects.some(({ metadata }) => metadata.uid === object.metadata.uid)) this.programObjects.push(object)
+      }
+    return changes.filter(({ key }) => !this.#programKeys.has(key))
   }
 
   #recordChange({ key, revision, object }: StoredChange<KubernetesObject>): void {

@@ -11,7 +11,6 @@ import {
   type RunningCluster,
   type RunOptions,
   readCommand,
-  readInstallation,
   type StartOptions
 } from '../../testing/index.js'
 import {
@@ -22,16 +21,18 @@ import {
   type ReportedError,
   realTimeNotices
 } from '../analysis/index.js'
+import { discoverProject } from './discover-project.js'
 import { ExploreError } from './explore-error.js'
 import { writeFindingFiles } from './finding-files.js'
-import type { ExploreProgress } from './options-progress-and-result.js'
-import { type ExploreStep, readWorkload, type Workload } from './read-workload.js'
+import { type OperatorSettings, resolveOperatorSettings } from './operator-settings.js'
+import type { Exploration, ExploreProgress } from './options-progress-and-result.js'
+import { type ExploreStep, readWorkload } from './read-workload.js'
 import { ReferenceCache } from './reference-cache.js'
 import { runExploration } from './run-exploration-phases.js'
 
 /** See docs/reference/explore.md for details on each option. */
 export interface ExploreOptions
-  extends Pick<RunOptions, 'crds' | 'rbac' | 'webhooks' | 'namespace' | 'env' | 'isolate' | 'inCluster' | 'clock'>,
+  extends Pick<RunOptions, 'crds' | 'rbac' | 'webhooks' | 'namespace' | 'env' | 'isolate' | 'inCluster' | 'clock' | 'deployment'>,
     Pick<CheckOptions, 'always' | 'eventually'> {
   /** The command that starts the operator, in the form that `cluster.run` takes. */
   readonly command: readonly string[]
@@ -73,14 +74,18 @@ export interface ExploreReport extends Report {
 
 export interface CommandLineOptions {
   readonly isListOnly?: boolean
+  /** The root of a project that provides the steps, and the manifests that the options do not name. */
+  readonly project?: string
   replay?(plan: string): readonly string[]
   onProgress?(progress: ExploreProgress): void
 }
 
+const reasonsUnrelatedToDeployment = ['unknown-kind', 'no-such-plan', 'no-fields', 'overloaded']
 const acceptBytesMax = 1 << 20
 const optionNames = [
   ...['command', 'steps', 'crds', 'rbac', 'webhooks', 'namespace', 'env', 'isolate', 'setup', 'cluster', 'always', 'eventually', 'ignore'],
-  ...['accept', 'out', 'plans', 'forMs', 'patienceMs', 'jobs', 'signal', 'upgradeFrom', 'inCluster', 'cache', 'fields', 'clock', 'restMs']
+  ...['accept', 'out', 'plans', 'forMs', 'patienceMs', 'jobs', 'signal', 'upgradeFrom', 'inCluster', 'cache', 'fields', 'clock', 'restMs'],
+  'deployment'
 ]
 
 export async function explore(options: ExploreOptions): Promise<ExploreReport> {
@@ -90,11 +95,18 @@ export async function explore(options: ExploreOptions): Promise<ExploreReport> {
 
 export async function exploreAndReport(options: ExploreOptions, commandLine: CommandLineOptions): Promise<Report> {
   const startedMs = performance.now()
+  const notices = new Set<string>()
+  const notify = (text: string): void => {
+    if (!notices.has(text)) commandLine.onProgress?.({ type: 'notice', text })
+    notices.add(text)
+  }
   try {
     validateOptions(options)
-    return await runAndBuildReport(options, commandLine)
+    const discovered = commandLine.project === undefined ? {} : discoverProject(commandLine.project, options, notify)
+    const report = await runAndBuildReport({ ...options, ...discovered }, commandLine, notify)
+    return { ...report, notices: [...notices, ...report.notices] }
   } catch (error) {
-    return buildErrorReport(toErrorDetails(error), performance.now() - startedMs)
+    return { ...buildErrorReport(toErrorDetails(error), performance.now() - startedMs), notices: [...notices] }
   }
 }
 
@@ -103,37 +115,71 @@ export function toErrorDetails(error: unknown): ReportedError {
   return { reason: 'input', message: error instanceof Error ? error.message : String(error), advice: '', output: '' }
 }
 
-async function runAndBuildReport(options: ExploreOptions, { replay, ...commandLine }: CommandLineOptions): Promise<Report> {
-  const { steps: inputSteps, crds, rbac, webhooks, namespace, env, isolate, inCluster, clock, setup, accept, out, ...rest } = options
-  const workload = readWorkload(inputSteps)
-  const accepted = accept === undefined ? [] : readAccepted(accept)
-  const programOptions = {
-    crds: appendManifests(crds, workload.crds),
-    webhooks: appendManifests(webhooks, workload.webhooks),
-    rbac,
-    namespace,
-    env,
-    isolate,
-    inCluster,
-    clock
-  }
+/** Reports bad input before a cluster starts. */
+function readSettings(options: ExploreOptions, notify: (text: string) => void): OperatorSettings {
+  const { rbac, namespace, env, isolate, inCluster, clock, deployment = true } = options
+  const workload = readWorkload(options.steps, notify)
+  const [crds, webhooks] = [appendManifests(options.crds, workload.crds), appendManifests(options.webhooks, workload.webhooks)]
+  const programOptions = { crds, webhooks, rbac, namespace, env, isolate, inCluster, clock, deployment }
   const program: RunOptions = Object.fromEntries(Object.entries(programOptions).filter(([, value]) => value !== undefined))
-  // Report bad input before a cluster starts.
-  readCommand(rest.command, program)
-  if (rest.upgradeFrom !== undefined) readCommand(rest.upgradeFrom, program)
-  readInstallation(program)
-  if (out !== undefined) prepareFolder(out)
-  const exploration = await runExploration({
-    ...rest,
+  readCommand(options.command, program)
+  if (options.upgradeFrom !== undefined) readCommand(options.upgradeFrom, program)
+  const settings = resolveOperatorSettings(program, workload)
+  for (const text of settings.notices) notify(text)
+  return settings
+}
+
+/**
+ * A Deployment's variables may refer to files or servers that exist only in production. So unless the user asked for the Deployment, an
+ * operator that does not work with it gets a second attempt without it. If that also fails, the first error is reported.
+ */
+async function exploreWithFallback(
+  options: ExploreOptions,
+  commandLine: CommandLineOptions,
+  notify: (text: string) => void
+): Promise<Exploration> {
+  const startedMs = performance.now()
+  const settings = readSettings(options, notify)
+  if (options.out !== undefined) prepareFolder(options.out)
+  try {
+    return await exploreWithSettings(options, settings, commandLine)
+  } catch (error) {
+    const { reason, message } = toErrorDetails(error)
+    const spentMs = performance.now() - startedMs
+    const isImplicit = options.deployment === undefined && settings.installation.deployment !== undefined
+    const hasTime = !options.signal?.aborted && spentMs < (options.forMs ?? Number.POSITIVE_INFINITY)
+    if (!isImplicit || !hasTime || reasonsUnrelatedToDeployment.includes(reason)) throw error
+    notify(`Trying again without the Deployment's variables and Pod, as with --no-deployment, after this error: ${message}`)
+    const second = { ...options, deployment: false, ...(options.forMs !== undefined && { forMs: options.forMs - spentMs }) }
+    const exploration = await exploreWithSettings(second, readSettings(second, notify), commandLine).catch(() => undefined)
+    if (exploration?.reference === undefined) throw error
+    return { ...exploration, ms: exploration.ms + spentMs }
+  }
+}
+
+function exploreWithSettings(options: ExploreOptions, settings: OperatorSettings, commandLine: CommandLineOptions): Promise<Exploration> {
+  const { program, workload } = settings
+  return runExploration({
+    ...options,
     ...commandLine,
-    cache: createCache(options, workload, program),
+    cache: createCache(options, settings),
     steps: workload.steps,
     program,
     async setup(cluster) {
-      await setup?.(cluster)
+      await options.setup?.(cluster)
       await cluster.client.apply(workload.namespaces.map(name => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })))
     }
   })
+}
+
+async function runAndBuildReport(
+  options: ExploreOptions,
+  { replay, ...commandLine }: CommandLineOptions,
+  notify: (text: string) => void
+): Promise<Report> {
+  const { clock, accept, out, ...rest } = options
+  const accepted = accept === undefined ? [] : readAccepted(accept)
+  const exploration = await exploreWithFallback(options, commandLine, notify)
   const notices = [...exploration.notices, ...realTimeNotices(exploration.reference?.runs ?? [], clock)]
   return buildExploreReport(
     { ...exploration, notices },
@@ -163,7 +209,7 @@ async function runAndBuildReport(options: ExploreOptions, { replay, ...commandLi
  * Every option is part of the cache key, except those that cannot affect the reference, such as the plan selection, the
  * time limit and the output folder.
  */
-function createCache(options: ExploreOptions, workload: Workload, program: RunOptions): ReferenceCache | undefined {
+function createCache(options: ExploreOptions, { workload, program, installation }: OperatorSettings): ReferenceCache | undefined {
   const {
     cache,
     plans: _,
@@ -179,7 +225,7 @@ function createCache(options: ExploreOptions, workload: Workload, program: RunOp
   } = options
   if (cache === undefined) return undefined
   const { words: args } = readCommand(options.command, program)
-  return new ReferenceCache(cache, [rest, workload, readInstallation(program)], [...args, ...Object.values(options.env ?? {})])
+  return new ReferenceCache(cache, [rest, workload, installation], [...args, ...Object.values(options.env ?? {})])
 }
 
 const appendManifests = (specified: RunOptions['crds'], found: readonly KubernetesObject[]): RunOptions['crds'] =>

@@ -1,6 +1,7 @@
 // Runs an operator through its steps with faults, on several clusters in parallel, and reports the findings.
 
 export { ClusterPool } from './cluster-pool.js'
+export { isProject } from './discover-project.js'
 export { type ExploreOptions, type ExploreReport, explore, exploreAndReport, jobsMax, toErrorDetails } from './explore.js'
 export type { ExploreProgress, SearchOptions } from './options-progress-and-result.js'
 export { type ExploreStep, isModule, readWorkload } from './read-workload.js'

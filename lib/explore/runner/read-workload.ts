@@ -4,8 +4,9 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { flattenManifestLists, readDocuments } from '../../kubernetes/yaml/index.js'
 import { decodeTextFile } from '../../runtime/std/index.js'
-import type { KubernetesObject, RunningCluster } from '../../testing/index.js'
+import { findKustomization, type KubernetesObject, type ManifestFile, type RunningCluster, skipWithNotice } from '../../testing/index.js'
 import type { WorkloadStep } from './options-progress-and-result.js'
+import { onlyListsResources, readKustomizedSteps } from './step-kustomization.js'
 
 /** The path of a manifest file or folder, or a single step. */
 export type ExploreStep =
@@ -36,8 +37,8 @@ export const isModule = (file: string): boolean => /\.[cm]?[jt]s$/i.test(file)
 const isCrd = ({ kind }: KubernetesObject): boolean => kind === 'CustomResourceDefinition'
 const isWebhook = ({ kind }: KubernetesObject): boolean => /^(Mutating|Validating)WebhookConfiguration$/.test(kind)
 
-export function readWorkload(input: ExploreStep | readonly ExploreStep[]): Workload {
-  const parsedSteps = [input].flat().flatMap(stepsOf)
+export function readWorkload(input: ExploreStep | readonly ExploreStep[], notify: (text: string) => void = () => undefined): Workload {
+  const parsedSteps = [input].flat().flatMap((step, at) => stepsOf(step, at, skipWithNotice(notify)))
   const objects = parsedSteps.flatMap(step => ('objects' in step ? step.objects : []))
   if (objects.length > objectsMax) throw new Error(`the steps have ${objects.length} objects; at most ${objectsMax} are supported`)
   const steps = assignUniqueNames(parsedSteps.flatMap(splitAtRepeats))
@@ -48,8 +49,8 @@ export function readWorkload(input: ExploreStep | readonly ExploreStep[]): Workl
   return { steps, crds: objects.filter(isCrd), webhooks: objects.filter(isWebhook), namespaces }
 }
 
-function stepsOf(step: ExploreStep, at: number): WorkloadStep[] {
-  if (typeof step === 'string') return filesAt(step).map(stepInFile)
+function stepsOf(step: ExploreStep, at: number, skip: (problem: string) => void): WorkloadStep[] {
+  if (typeof step === 'string') return stepsAt(step, skip)
   const { name, apply, run, ...rest } = { ...step } as Record<string, unknown>
   const isWellFormed = (apply === undefined ? typeof run === 'function' : run === undefined) && Object.keys(rest).length === 0
   if (typeof name !== 'string' || !isWellFormed) throw new Error(`step ${at + 1} must be a path, { name, apply } or { name, run(cluster) }`)
@@ -60,17 +61,46 @@ function stepsOf(step: ExploreStep, at: number): WorkloadStep[] {
 // Files -----------------------------------------------------------------------------------------------
 
 /** Picks the same files from a folder as `kubectl apply -f`. The sort is numeric, so `10-a` comes after `9-b`. */
-function filesAt(inputPath: string): string[] {
+export function manifestPathsIn(folder: string): string[] {
+  const names = fs.statSync(folder, { throwIfNoEntry: false })?.isDirectory() ? fs.readdirSync(folder) : []
+  return names
+    .filter(name => manifestName.test(name) && !kustomizationName.test(name))
+    .sort(byName)
+    .map(name => path.join(folder, name))
+}
+
+/** A kustomization that only lists resources adds those from other folders to the folder's own files. Any other defines all the steps. */
+function stepsAt(inputPath: string, skip: (problem: string) => void): WorkloadStep[] {
   const stats = fs.statSync(inputPath, { throwIfNoEntry: false })
   if (stats === undefined) throw new Error(`${inputPath} not found: the steps must be a folder of manifests, a manifest or a JS module`)
-  if (!stats.isDirectory()) return [inputPath]
-  const all = fs.readdirSync(inputPath)
-  for (const name of all.filter(name => kustomizationName.test(name))) rejectKustomizeChanges(path.join(inputPath, name))
-  const names = all.filter(name => manifestName.test(name) && !kustomizationName.test(name))
-  const module = all.find(isModule)
+  if (!stats.isDirectory())
+    return kustomizationName.test(path.basename(inputPath)) ? readKustomizedSteps(inputPath).map(toStep) : [stepInFile(inputPath)]
+  const own = manifestPathsIn(inputPath)
+  const kustomization = findKustomization(inputPath)
+  if (kustomization !== undefined) {
+    const isListing = onlyListsResources(withErrorPrefix(kustomization, () => documentsIn(kustomization)[0] ?? {}))
+    if (!isListing || own.length === 0) return readKustomizedSteps(kustomization).map(toStep)
+    return [
+      ...own.map(stepInFile),
+      ...readListedFiles(kustomization, skip)
+        .filter(file => !own.includes(file.path))
+        .map(toStep)
+    ]
+  }
+  const module = fs.readdirSync(inputPath).find(isModule)
   const advice = module === undefined ? 'put a sample object there' : `to use a module, pass its file: ${path.join(inputPath, module)}`
-  if (names.length === 0) throw new Error(`${inputPath} has no .yaml, .yml or .json file: ${advice}`)
-  return names.sort(byName).map(name => path.join(inputPath, name))
+  if (own.length === 0) throw new Error(`${inputPath} has no .yaml, .yml or .json file: ${advice}`)
+  return own.map(stepInFile)
+}
+
+/** The folder's own files are enough for a run, so a problem with the others is not an error. */
+function readListedFiles(kustomization: string, skip: (problem: string) => void): readonly ManifestFile[] {
+  try {
+    return readKustomizedSteps(kustomization, skip)
+  } catch (error) {
+    skip((error as Error).message)
+    return []
+  }
 }
 
 const collator = new Intl.Collator('en', { numeric: true })
@@ -78,13 +108,10 @@ const collator = new Intl.Collator('en', { numeric: true })
 /** Compares names without their extensions, so that `web.yaml` comes before `web-2.yaml`. */
 const byName = (a: string, b: string): number => collator.compare(path.parse(a).name, path.parse(b).name) || collator.compare(a, b)
 
-/** The kustomization in kubebuilder's `config/samples` only lists files. One that modifies them must not be ignored silently. */
-function rejectKustomizeChanges(file: string): void {
-  const fields = withErrorPrefix(file, () => Object.entries(documentsIn(file)[0] ?? {}))
-  const [change] = fields.find(([name, value]) => value !== null && !['apiVersion', 'kind', 'metadata', 'resources'].includes(name)) ?? []
-  if (change === undefined) return
-  throw new Error(`${file} sets ${change}, which steps do not support: pass the output of \`kubectl kustomize ${path.dirname(file)}\``)
-}
+const toStep = (file: ManifestFile): WorkloadStep => ({
+  name: path.parse(file.path).name,
+  objects: withErrorPrefix(file.path, () => manifestsIn(file.objects))
+})
 
 const stepInFile = (file: string): WorkloadStep => ({
   name: path.parse(file).name,

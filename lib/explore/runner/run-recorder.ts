@@ -144,6 +144,7 @@ export class RunRecord {
       patienceMs,
       log: '',
       secrets: this.#recorder.secrets,
+      programObjects: this.#recorder.programObjects,
       history: this.#recorder.history,
       marks: this.#marks.toSorted((a, b) => a.atMs - b.atMs),
       ms: performance.now() - this.#startedMs

@@ -1,0 +1,97 @@
+// Finds the samples and manifests of a kubebuilder or operator-sdk project, for a command that names no steps.
+//
+// An option that the user has set replaces the project's objects of those kinds. Every choice is reported.
+
+import { existsSync } from 'node:fs'
+import { basename, dirname, join, sep } from 'node:path'
+import {
+  bindingKinds,
+  findDefaultOverlay,
+  findKubebuilderProject,
+  hasKindIn,
+  type InstallOptions,
+  type KubernetesObject,
+  type ManifestFile,
+  moveToNamespace,
+  placeholderRoleNamespaces,
+  readInstallation,
+  readProjectFiles,
+  roleKinds,
+  skipWithNotice,
+  webhookKinds,
+  workloadKinds
+} from '../../testing/index.js'
+import { discoverSamples } from './discover-samples.js'
+import { type ExploreStep, manifestPathsIn } from './read-workload.js'
+
+type ProjectManifests = Pick<InstallOptions, 'crds' | 'rbac' | 'webhooks'>
+
+const isCrd = hasKindIn(['CustomResourceDefinition'])
+const isRbac = hasKindIn([...roleKinds, ...bindingKinds])
+const isWebhook = hasKindIn(webhookKinds)
+const isWorkload = hasKindIn(workloadKinds)
+/** The files that operator-sdk scaffolded in `deploy` before its version 1. */
+const scaffoldedPattern = /^(operator|service_account|rbac|(cluster_)?role(_binding)?)\.yaml$/
+const namespacePlaceholders = ['system', 'REPLACE_NAMESPACE']
+
+export const isProject = (root: string): boolean =>
+  ['config/samples', 'config/crd', 'config/crds', 'deploy/crds', 'deploy/operator.yaml'].some(path => existsSync(join(root, path)))
+
+export function discoverProject(
+  root: string,
+  options: InstallOptions,
+  notify: (text: string) => void
+): ProjectManifests & { readonly steps: readonly ExploreStep[] } {
+  const skip = skipWithNotice(notify)
+  const config = readConfig(join(root, 'config'), skip)
+  const files = config.length > 0 ? config : readDeploy(join(root, 'deploy'), skip)
+  const all = files.flatMap(({ objects }) => objects)
+  const ownNamespace = all.find(isWorkload)?.metadata.namespace
+  const namespace = ownNamespace === undefined || namespacePlaceholders.includes(ownNamespace) ? 'default' : ownNamespace
+  const from = [...namespacePlaceholders, ...placeholderRoleNamespaces(all)]
+  const objects = all.map(object => moveToNamespace(object, from, namespace))
+  const take = (label: string, isWanted: (object: KubernetesObject) => boolean): KubernetesObject[] => {
+    const folders = new Set(files.filter(file => file.objects.some(isWanted)).map(({ path }) => dirname(path)))
+    if (folders.size > 0) notify(`Using the ${label} in ${[...folders].join(', ')}.`)
+    return objects.filter(isWanted)
+  }
+  const named = readInstallation({ ...options, webhooks: options.webhooks ?? [], deployment: false })
+  const crds = [options.crds ?? take('CRDs', isCrd)].flat()
+  const rbac = [options.rbac ?? take('roles', isRbac)].flat()
+  const needsWebhooks = options.env?.ENABLE_WEBHOOKS !== 'false' && !named.objects.some(({ object }) => isWebhook(object))
+  const webhooks = options.webhooks ?? (needsWebhooks ? take('webhooks', isWebhook) : [])
+  if (rbac.length === 0) notify('The project has no roles, so the operator has full access.')
+  // These objects come first, so that the user's objects of the same name replace them.
+  const hasWorkload = named.skipped.some(text => workloadKinds.some(kind => text.startsWith(`${kind} `)))
+  const rest = hasWorkload ? [] : objects.filter(object => !isCrd(object) && !isRbac(object) && !isWebhook(object))
+  const manifests = {
+    ...(crds.length > 0 && { crds: [...rest, ...crds] }),
+    ...(rbac.length > 0 && { rbac: crds.length > 0 ? rbac : [...rest, ...rbac] }),
+    webhooks
+  }
+  const definitions = readInstallation(manifests)
+    .objects.map(({ object }) => object)
+    .filter(isCrd)
+  return { ...manifests, steps: discoverSamples(root, definitions, notify) }
+}
+
+/** Reads the default overlay, and the usual folders that it does not include. */
+function readConfig(config: string, skip: (problem: string) => void): readonly ManifestFile[] {
+  const overlay = findDefaultOverlay(config)
+  const deployed = overlay === undefined ? [] : readProjectFiles(overlay, skip)
+  const { webhooks } = findKubebuilderProject([join(config, 'default')])
+  const hasOwnWorkload = deployed.some(({ objects }) => objects.some(isWorkload))
+  const folders = ['crd', 'crds', 'rbac', ...(hasOwnWorkload ? [] : ['manager']), ...(webhooks === undefined ? [] : ['webhook'])]
+  const omitted = folders.map(name => join(config, name)).filter(folder => !deployed.some(({ path }) => path.startsWith(folder + sep)))
+  return [...omitted.flatMap(folder => readProjectFiles(folder, skip)), ...deployed]
+}
+
+/** Projects keep alternative installations next to the scaffolded files, so other files only add what those lack. */
+function readDeploy(deploy: string, skip: (problem: string) => void): readonly ManifestFile[] {
+  const files = [deploy, join(deploy, 'crds')].flatMap(manifestPathsIn).flatMap(path => readProjectFiles(path, skip))
+  const scaffolded = files.filter(({ path }) => scaffoldedPattern.test(basename(path)))
+  const hasWorkload = scaffolded.some(({ objects }) => objects.some(isWorkload))
+  const others = files.filter(file => !scaffolded.includes(file))
+  const isAlternative = ({ objects }: ManifestFile): boolean => hasWorkload && objects.some(isWorkload)
+  return [...others.map(file => (isAlternative(file) ? { ...file, objects: file.objects.filter(isCrd) } : file)), ...scaffolded]
+}

@@ -1,0 +1,139 @@
+// Tests what an exploration takes from a project and from the operator's Deployment, without starting a cluster.
+
+import { join } from 'node:path'
+import t from 'tap'
+import { discoverProject } from '../../lib/explore/runner/discover-project.js'
+import { resolveOperatorSettings } from '../../lib/explore/runner/operator-settings.js'
+import { type ExploreStep, readWorkload } from '../../lib/explore/runner/read-workload.js'
+import { type RunOptions, resolveVariables } from '../../lib/testing/index.js'
+import { binding, crd, deployment, documents, fromField, kubebuilderConfig, object, role, site } from './operator-project-fixture.js'
+
+function resolve(options: RunOptions, steps: readonly ExploreStep[] = [{ name: 'site', apply: site() }], earlier: string[] = []) {
+  const { program, installation, workload, notices } = resolveOperatorSettings({ deployment: true, ...options }, readWorkload(steps))
+  const given = { ...installation.env, ...program.env }
+  return {
+    ...installation,
+    env: { ...(installation.deployment && resolveVariables(installation.deployment, given).values), ...given },
+    roles: installation.grants?.map(({ name }) => name),
+    steps: workload.steps.map(({ name }) => name),
+    samples: workload.steps.flatMap(step => ('objects' in step ? step.objects : [])),
+    notices: [...earlier, ...notices].join('\n')
+  }
+}
+
+function discover(root: string, options: RunOptions = {}) {
+  const notices: string[] = []
+  const { steps, ...manifests } = discoverProject(root, options, text => notices.push(text))
+  return resolve({ ...options, ...manifests }, steps, notices)
+}
+
+const literals = (env: object) => Object.entries(env).map(([name, value]) => ({ name, value }))
+
+t.test('a kubebuilder project is read as config/default deploys it, and options replace its parts', async t => {
+  const patch = documents(deployment({ env: literals({ B: 'patched' }), envFrom: [{ configMapRef: { name: 'settings' } }] }))
+  const failing = { patch: '[{op: remove, path: /none}]', target: { kind: 'Deployment' } }
+  const overlay = { patches: [{ patch }, failing], configMapGenerator: [{ name: 'settings', literals: ['C="x=y"'] }] }
+  const root = t.testdir({ config: kubebuilderConfig({ env: literals({ A: 'a', B: 'b' }) }, overlay) })
+  const { namespace, roles, steps, env, notices } = discover(root)
+  t.strictSame([namespace, roles, steps, env], ['sites-system', ['manager-role'], ['site'], { A: 'a', B: 'patched', C: 'x=y' }])
+  t.match(notices, /cannot apply a patch.*CRDs in .*bases.*roles in .*rbac.*samples .*site\.yaml.*Deployment sites/s)
+  const replaced = discover(root, { crds: [crd(['greeting'])], rbac: [role('ClusterRole', 'least')] })
+  t.strictSame([replaced.roles, replaced.objects[0]?.object, replaced.env], [['least'], crd(['greeting']), env])
+  const named = resolve({ crds: join(root, 'config/crd') })
+  t.strictSame([named.namespace, named.roles, named.env], ['default', undefined, env], 'a command with steps gets only the Deployment')
+})
+
+t.test('the deploy folder of an old operator-sdk project is read', async t => {
+  const deploy = {
+    'operator.yaml': documents(deployment({ env: [fromField('WATCH_NAMESPACE', 'metadata.namespace')] })),
+    'other-bundle.yaml': documents(deployment({}), role('ClusterRole', 'other'), binding('ClusterRole', 'other')),
+    'role.yaml': documents(role()),
+    'role_binding.yaml': documents(binding('ClusterRole', 'manager-role', 'REPLACE_NAMESPACE')),
+    crds: { 'sites_crd.yaml': documents(crd()), 'site_cr.yaml': documents(site()) }
+  }
+  const { roles, steps, env } = discover(t.testdir({ deploy }))
+  t.strictSame([roles, steps, env], [['manager-role'], ['site_cr'], { WATCH_NAMESPACE: 'default' }])
+})
+
+const [v1, v2, empty] = [site(), site('v2'), site('v1', null)].map(sample => documents(sample))
+for (const [title, samples, expected] of [
+  ['the storage version of a sample is chosen', { 'a.yaml': v2, 'b.yaml': v1, 'c.yaml': documents(site('v0')) }, ['b']],
+  ['a sample that is filled in is preferred', { 'a.yaml': v2, 'b.yaml': empty }, ['a']],
+  ['an empty sample is used if it is valid', { 'a.yaml': empty }, ['a']],
+  ['one of many alternative samples is chosen', { 'a-tls.yaml': v1, 'b.yaml': v1, 'c-x.yaml': v1, 'd-x.yaml': v1 }, ['b']],
+  ['the base of the samples is chosen', { base: { 'a.yaml': v1 }, overlays: { 'b.yaml': v1 } }, ['a']],
+  [
+    'samples follow their kustomization',
+    { 'kustomization.yaml': 'resources: [z/b.yaml, gone.yaml, a.yaml]', z: { 'b.yaml': v1 }, 'a.yaml': v1, 'c.yaml': v1 },
+    ['b', 'a']
+  ]
+] as const)
+  t.test(title, async t => t.strictSame(discover(t.testdir({ config: { ...kubebuilderConfig({}), samples } })).steps, expected))
+
+t.test('a field that the CRD does not define is removed from a sample, with a notice', async t => {
+  const config = { ...kubebuilderConfig({}), samples: { 'a.yaml': documents(site('v1', { greeting: 'Hello', old: 1 })) } }
+  const { samples, notices } = discover(t.testdir({ config }))
+  t.strictSame(samples, [site()])
+  t.match(notices, 'does not define: spec.old.')
+})
+
+t.test('a Role moves to the namespace of its binding', async t => {
+  const rbac = [{ ...role('Role'), metadata: { name: 'manager-role', namespace: 'marker' } }, binding('Role', 'manager-role', 'system')]
+  t.strictSame(
+    resolve({ rbac }).objects.map(({ object }) => object.metadata.namespace),
+    ['system', 'system']
+  )
+})
+
+t.test('examples replace a scaffolded sample that lacks required fields', async t => {
+  const config = { crd: { 'crd.yaml': documents(crd(['greeting'])) }, samples: { 'a.yaml': documents(site('v1', { foo: 'bar' })) } }
+  const root = t.testdir({ with: { config, example: { 'b.yaml': v1 } }, without: { config: structuredClone(config) } })
+  t.match(discover(join(root, 'with')), { steps: ['b'], notices: /not filled in and needs greeting/ })
+  t.throws(() => discover(join(root, 'without')), /no usable sample/)
+})
+
+t.test("variables come from the operator's container in a rendered chart, and only their names are reported", async t => {
+  const secret = (name: string, key: string) => ({ name, valueFrom: { secretKeyRef: { name: 'login', key } } })
+  const operator = deployment({
+    envFrom: [{ prefix: 'MY_', configMapRef: { name: 'settings' } }, { secretRef: { name: 'external' } }],
+    env: [
+      ...[secret('TOKEN', 'token'), secret('ABSENT', 'none'), fromField('APP', "metadata.labels['app']")],
+      ...literals({ HOST: 'a', PORT: 80, URL: '$(HOST):$(PORT)/$$(PORT)', PATH: '/app', HOME: '/app', CERT: '/tls/a.crt' }),
+      { name: 'CPUS', valueFrom: { resourceFieldRef: { resource: 'limits.cpu', divisor: 1 } } }
+    ],
+    resources: { limits: { cpu: 2 } },
+    volumeMounts: [{ name: 'tls', mountPath: '/tls' }]
+  })
+  const hook = { name: 'a', annotations: { 'helm.sh/hook': 'test' } }
+  const chart = documents(
+    ...[{ ...deployment({}), metadata: hook }, object('v1', 'Pod', 'a', { metadata: hook }), deployment({ env: null }, 'db-manager')],
+    ...[operator, crd(), role(), binding(), object('v1', 'ConfigMap', 'settings', { data: { MODE: 'fast' } })],
+    object('v1', 'Secret', 'login', { stringData: { token: 'hunter2' } })
+  )
+  const file = join(t.testdir({ 'chart.yaml': `---\n# Source: empty.yaml\n---\n${chart}` }), 'chart.yaml')
+  const { env, notices } = resolve({ crds: file, rbac: file, env: { HOST: 'b$$' } })
+  t.strictSame(env, { MY_MODE: 'fast', TOKEN: 'hunter2', APP: 'sites', HOST: 'b$$', PORT: '80', URL: 'b$$:80/$(PORT)', CPUS: '2' })
+  t.match(notices, /--deployment: db-manager\..*TOKEN.*PATH, HOME, CERT.*Secret external, ABSENT/s)
+  t.notMatch(notices, 'hunter2')
+  for (const choice of ['db-manager', false]) t.strictSame(resolve({ crds: file, deployment: choice }).env, {})
+  t.throws(() => resolve({ crds: file, deployment: 'none' }), /none is not in the manifests, which have a, db-manager, sites/)
+})
+
+t.test('the operator sees the objects of the steps, whichever namespace its manifests name', async t => {
+  const outline = (variable: object, kind: string, options = {}, steps?: ExploreStep[]): string => {
+    const operator = { ...deployment({ env: [variable] }), metadata: { name: 'sites', namespace: 'own' } }
+    const { namespace, env, samples } = resolve({ crds: [crd()], rbac: [operator, role(kind), binding(kind)], ...options }, steps)
+    return [namespace, env.WATCH_NAMESPACE, samples[0]?.metadata.namespace ?? 'default'].join()
+  }
+  const [own, fixed] = [fromField('WATCH_NAMESPACE', 'metadata.namespace'), { name: 'WATCH_NAMESPACE', value: 'prod' }]
+  t.equal(outline(own, 'ClusterRole'), 'default,default,default')
+  t.equal(outline(own, 'Role', { namespace: 'here' }), 'here,here,here')
+  t.equal(outline(own, 'ClusterRole', { env: { WATCH_NAMESPACE: '' } }), 'own,,default')
+  t.equal(outline(fixed, 'ClusterRole'), 'own,default,default')
+  t.equal(outline(fixed, 'Role'), 'default,default,default')
+  t.equal(outline(fixed, 'ClusterRole', {}, [{ name: 'unknown', run() {} }]), 'own,,default')
+})
+
+t.test("a binding may refer to a role by the name that kustomize's prefix gives it", async t => {
+  t.strictSame(resolve({ rbac: [role(), binding('ClusterRole', 'sites-manager-role')] }).roles, ['manager-role'])
+})
