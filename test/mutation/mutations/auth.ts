@@ -29,7 +29,7 @@ export const authMutations: readonly Mutation[] = [
       ],
       [
         'const pendingMax =',
-        "import { toRejection } from './conversions.js'\nimport { checkCommandAccess } from '../../mvcc/authorization.js'\nconst pendingMax =",
+        "import { toRejection } from './convert-requests-and-results.js'\nimport { checkCommandAccess } from '../../mvcc/authorization.js'\nconst pendingMax =",
         'lib/store/member/kv/writes.ts'
       ]
     ],
