@@ -67,6 +67,11 @@ export class RunScript {
     this.#phase.requests.push({ verb, resource, subresource: '', namespace: 'default', name: 'web', code, changed: false, changes: [] })
   }
 
+  /** Sets fields of the current step. */
+  record(fields: object) {
+    Object.assign(this.#phase, fields)
+  }
+
   exec(pod: string, line: string) {
     this.#phase.commands.push({ namespace: 'default', name: pod, command: line.split(' ') })
   }

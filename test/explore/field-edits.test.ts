@@ -48,7 +48,7 @@ const table: [string, object, object, string[]][] = [
     { labels: { a: 'b' } },
     ['change .labels {"a":"b","example.com/kabuki":"kabuki-a"}', 'remove .labels undefined']
   ],
-  ['an optional object', { tls: object({ on: boolean }) }, {}, ['empty .tls {}', 'set .tls.on true']],
+  ['an optional object', { tls: object({ on: boolean }) }, {}, ['set .tls.on true', 'empty .tls {}']],
   ['fields without a specific type', { any: { type: 'object' }, other: {} }, { any: { a: 1 } }, []]
 ]
 for (const [title, properties, spec, expected] of table) t.strictSame(editsFor(properties, spec), expected, title)

@@ -249,7 +249,7 @@ const benignCases: Record<string, OracleCase> = {
     plan: driftPlan('delete'),
     before: s => s.operator.put('ConfigMap web'),
     play: (s, hasFault) => hasFault && s.user.remove('ConfigMap web'),
-    expectedKeys: ['(not-restored)'],
+    expectedKeys: ['(not-restored:configmaps)'],
     waits: true
   },
   'a child that is not restored even after a restart is only a note': {
@@ -257,7 +257,7 @@ const benignCases: Record<string, OracleCase> = {
     step: { watched: ['configmaps'] },
     before: s => s.operator.put('ConfigMap web'),
     play: (s, hasFault) => hasFault && [s.user.remove('ConfigMap web'), s.restart()],
-    expectedKeys: ['(not-restored)'],
+    expectedKeys: ['(not-restored:configmaps)'],
     waits: true
   },
   'an operator may exit after losing its leadership': {
@@ -277,6 +277,35 @@ const benignCases: Record<string, OracleCase> = {
 }
 
 const bugCases: Record<string, OracleCase> = {
+  'a status counter that stays too low is reported': {
+    play: (s, hasFault) => s.operator.put('Widget web', { status: { reconciledShards: hasFault ? 1 : 2 } }),
+    expectedKeys: ['differs:widget:default/web:status.reconciledShards'],
+    waits: true
+  },
+  'an edited ConfigMap excuses no lost claim': {
+    plan: driftPlan('edit'),
+    before: s => s.operator.put('PersistentVolumeClaim data'),
+    play: (s, hasFault) => hasFault && s.operator.replace('PersistentVolumeClaim data'),
+    expectedKeys: ['deleted:persistentvolumeclaim:default/data']
+  },
+  'an edited ConfigMap excuses no missing Job': {
+    plan: driftPlan('edit'),
+    play: (s, hasFault) => hasFault || s.operator.put('Job backup'),
+    expectedKeys: ['missing:job:default/backup'],
+    waits: true
+  },
+  'an edited ConfigMap excuses no new password': {
+    plan: driftPlan('edit'),
+    before: s => s.operator.put('Secret web', secret(s.randomSuffix() + s.randomSuffix())),
+    play: (s, hasFault) => hasFault && s.operator.put('Secret web', secret(s.randomSuffix() + s.randomSuffix())),
+    expectedKeys: ['renewed:secret:default/web:data.password']
+  },
+  'a lost lease excuses no nil pointer': {
+    plan: { kind: 'leader' },
+    play: (s, hasFault) =>
+      hasFault && [s.depose(), s.facts.exits.push({ step: 'change', user: 'operator', output: 'panic: runtime error: nil' })],
+    expectedKeys: ['crash:runtime.error.nil']
+  },
   'a missing object is reported': {
     play: (s, hasFault) => hasFault || s.operator.put('Secret internal'),
     expectedKeys: ['missing:secret:default/internal'],
@@ -463,7 +492,7 @@ const bugCases: Record<string, OracleCase> = {
     step: { watched: ['services'] },
     before: s => [s.operator.put('Service other'), s.operator.put('ConfigMap web')],
     play: (s, hasFault) => hasFault && [s.user.remove('ConfigMap web'), s.restart(), s.operator.put('ConfigMap web')],
-    expectedKeys: ['not-restored']
+    expectedKeys: ['not-restored:configmaps']
   },
   'an edit that only a restart reverts is reported': {
     plan: driftPlan('edit'),
@@ -471,7 +500,7 @@ const bugCases: Record<string, OracleCase> = {
     before: s => s.operator.put('ConfigMap web', { data: { a: '1' } }),
     play: (s, hasFault) =>
       hasFault && [s.user.put('ConfigMap web', { data: { a: '2' } }), s.restart(), s.operator.put('ConfigMap web', { data: { a: '1' } })],
-    expectedKeys: ['not-reverted']
+    expectedKeys: ['not-reverted:configmaps']
   },
   'an operator that never settles is reported': {
     step: { isAtRest: false },
@@ -508,13 +537,15 @@ for (const [name, row] of Object.entries({ ...benignCases, ...bugCases }))
       s.step('start')
       s.step('create')
       s.user.put('Widget web')
+      s.operator.put('ConfigMap bystander', { data: { a: 'right' } })
       row.before?.(s)
       s.step('change', step)
       return s
     }
-    const buildRun = (hasFault: boolean) => {
+    const buildRun = (hasFault: boolean, hasBug = false) => {
       const s = startScript(hasFault ? row.step : undefined)
       if (hasFault) s.fire()
+      if (hasBug) s.operator.put('ConfigMap bystander', { data: { a: 'wrong' } })
       row.play(s, hasFault)
       return s.run(hasFault ? { kind: 'kill', step: 'change', ...row.plan } : undefined)
     }
@@ -530,5 +561,10 @@ for (const [name, row] of Object.entries({ ...benignCases, ...bugCases }))
       row.expectedKeys
     )
     t.equal(!lastStepMatchesReference(reference, run), row.waits === true, 'the runner keeps waiting only if the case expects it')
+    if (name in benignCases) {
+      const bugs = findAnomalies(reference, buildRun(true, true), row.control && controlScript.run()).filter(({ isNote }) => !isNote)
+      const ids = bugs.flatMap(({ symptoms }) => symptoms.map(({ id }) => id))
+      t.ok(ids.includes('differs:configmap:default/bystander:data.a'), 'a bug next to the excused difference is reported')
+    }
     if (row.harm !== undefined) t.equal(anomalies[0]?.symptoms[0].harm?.(), row.harm)
   })

@@ -170,3 +170,19 @@ t.test('the trace redacts copies of Secret values in other objects', async t => 
   )
   t.strictSame(records.find(({ what }) => what === 'object').object.data, { url: 'db://web:<secret>@db', encoded: '<secret>' })
 })
+
+t.test('an id from an earlier release still accepts its findings, with a notice if there are several', async t => {
+  const findings = ['a', 'b'].map(name => finding({ id: `crash:nil:${name}`, ids: [`crash:nil:${name}`], formerIds: ['crash:nil'] }))
+  const { result, notFound, notices } = report({ findings }, { accepted: ['crash:nil'] })
+  t.strictSame([result, notFound], ['passed', []])
+  t.match(notices, ['The accepted id crash:nil covers 2 findings'])
+  t.equal(report({ findings }, { accepted: ['crash:nil:a'] }).findings.length, 1)
+})
+
+t.test('a pass says what was not tried, and how many differences were excused', async t => {
+  t.match(formatReportText(report({ excused: ['a', 'b'] })), /Not tried: each field \(--fields\), updates .*\nExcused: 2 differences/s)
+})
+
+t.test('there is no verdict if failed calls may explain a difference', async t => {
+  t.equal(report({ findings: [finding({ verdict: 'note', isBlocked: true })] }).result, 'error')
+})

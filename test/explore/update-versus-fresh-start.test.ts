@@ -1,7 +1,15 @@
 // Tests how an update is compared with a fresh start.
 
 import t from 'tap'
-import { canLeaveStep, evaluateUpdate, findAnomalies, learnReference, referenceErrorsOf } from '../../lib/explore/analysis/index.js'
+import {
+  canLeaveStep,
+  evaluateUpdate,
+  findAnomalies,
+  learnReference,
+  mergeUpdateFindings,
+  referenceErrorsOf,
+  splitByField
+} from '../../lib/explore/analysis/index.js'
 import { RunScript } from './fake-run-builder.js'
 
 type Work = (script: RunScript) => unknown
@@ -48,7 +56,7 @@ function verdictFor({ a = noop, b = noop, update = noop, undo = noop }: Scenario
     work(script)
   }
   const fresh = [created('large', b).run(), created('large', b).run()]
-  return evaluateUpdate(reference, { ...steps, ...overrides }, { fresh, updated: script.run() })
+  return evaluateUpdate(reference, { ...steps, ...overrides }, { fresh, updated: script.run(), storedFresh: created('small', a).run() })
 }
 
 const summary = (scenario: Scenario, overrides = {}): string[] =>
@@ -57,6 +65,8 @@ const summary = (scenario: Scenario, overrides = {}): string[] =>
 const data = (value: string | null): Work => put('ConfigMap web', { data: { key: value } })
 const annotated = (value: unknown): Work => put('ConfigMap web', { metadata: { annotations: { mark: value } } })
 const claims = (size: string): Work => put('StatefulSet web', { spec: { volumeClaimTemplates: [{ size }] } })
+const claim = (size: string): Work => put('PersistentVolumeClaim web', { size })
+const variables = (...names: string[]): Work => put('Deployment web', { spec: { env: names.map(name => ({ name })) } })
 const running = (...images: string[]): Work => pod('True', { containers: images.map(image => ({ name: image[0], image })) })
 const broken = pod('False', { image: 'missing' })
 const rejection = { type: 'Applied', status: 'False', message: 'the size cannot be changed' }
@@ -91,13 +101,40 @@ const scenarios: [string, Scenario, string[]][] = [
     ['not-applied:configmap:default/web:metadata.annotations.mark']
   ],
   [
-    'an outdated internal annotation is only a note',
+    'an outdated annotation that differs between the fresh starts is reported',
     { a: annotated('x1'), b: annotated('x2') },
-    ['note not-applied:configmap:default/web:metadata.annotations.mark']
+    ['not-applied:configmap:default/web:metadata.annotations.mark']
   ],
   [
-    'an unchanged immutable field is only a note',
+    'an immutable field that is ignored without a word is reported',
     { a: claims('1'), b: claims('2') },
+    ['not-applied:statefulset:default/web:spec.volumeClaimTemplates.size']
+  ],
+  [
+    'a claim template is only a note if the claims are updated',
+    { a: both(claims('1'), claim('1')), b: both(claims('2'), claim('2')), update: claim('2'), undo: claim('1') },
+    ['note not-applied:statefulset:default/web:spec.volumeClaimTemplates.size']
+  ],
+  ['a false that a typed client drops is ignored', { update: put('Widget web', { spec: { fan: false } }) }, []],
+  ['a variable that only an update sets is ignored', { a: variables(), b: variables(), update: variables('RESTARTED') }, []],
+  [
+    'a variable that an update duplicates is reported',
+    { a: variables('A'), b: variables('A'), update: variables('A', 'A') },
+    ['left-behind:deployment:default/web:spec.env.A.2.name']
+  ],
+  [
+    'an outdated number in an annotation is reported',
+    { a: annotated('80'), b: annotated('90') },
+    ['not-applied:configmap:default/web:metadata.annotations.mark']
+  ],
+  [
+    'an outdated file with a timestamp in it is reported',
+    { a: script => data(`1 ${script.time()}`)(script), b: script => data(`2 ${script.time()}`)(script) },
+    ['not-applied:configmap:default/web:data.key']
+  ],
+  [
+    'an immutable field is only a note if the operator warns about it',
+    { a: claims('1'), b: claims('2'), update: script => script.record({ warnings: ['CannotResize'] }) },
     ['note not-applied:statefulset:default/web:spec.volumeClaimTemplates.size']
   ],
   [
@@ -119,7 +156,7 @@ const scenarios: [string, Scenario, string[]][] = [
   [
     'a spec that the operator rewrites is only a note',
     { a: data('1'), b: data('2'), update: put('Widget web', { spec: { size: 'small' } }) },
-    ['note not-applied:widget:default/web:spec.size']
+    ['note not-applied:widget:default/web:spec.size', 'note not-applied:configmap:default/web:data.key']
   ],
   [
     'an unapplied image change is reported',
@@ -150,6 +187,40 @@ const scenarios: [string, Scenario, string[]][] = [
 ]
 for (const [title, scenario, expected] of scenarios) t.strictSame(summary(scenario), expected, title)
 
+t.test('no excuse covers a bug next to it', async t => {
+  const port = (port: number): Work => put('Service web', { spec: { port } })
+  for (const [title, { a = noop, b = noop, update = noop, undo = noop }, expected] of scenarios) {
+    if (!expected.every(id => id.startsWith('note '))) continue
+    const ids = summary({ a: both(a, port(1)), b: both(b, port(2)), update: both(update, port(3)), undo })
+    t.ok(
+      ids.some(id => /^\S+:service:default\/web:spec.port$/.test(id)),
+      title
+    )
+  }
+})
+
+t.test('two ignored fields are two findings, unless the operator never updates their object', async t => {
+  const observations = ['port', 'type'].map(field => ({
+    ...{ change: { id: field, text: '' }, isOneField: true, status: 'finding' },
+    verdict: verdictFor({ b: put('Service web', { spec: { [field]: 1 } }) })
+  }))
+  const plansOf = (...updatedKeys: string[]) =>
+    mergeUpdateFindings(observations, new Set(updatedKeys)).map(item => [item.change.id, ...item.otherPlans])
+  t.strictSame(plansOf('Service default/web'), [['port'], ['type']])
+  t.strictSame(plansOf(), [['port', 'type']])
+})
+
+t.test('an update is split into one update for each changed field', async t => {
+  const pairs = splitByField([{ spec: { a: 1, b: [1], c: 1 } }, { spec: { a: 1, b: [2, 3] } }])
+  t.strictSame(
+    pairs.map(([, { spec }]) => spec),
+    [
+      { a: 1, b: [2, 3], c: 1 },
+      { a: 1, b: [1] }
+    ]
+  )
+})
+
 t.test('an object left behind by an update is not reported if the new value was guessed or pauses the operator', async t => {
   const scenario = { a: data('1') }
   t.strictSame(summary(scenario), ['left-behind:configmap:default/web'])
@@ -168,6 +239,8 @@ t.test('a crash is detected in both the fresh run and the updated run', async t 
 
 t.test('a field change has an effect if either a fresh start or an update shows one', async t => {
   t.equal(verdictFor({}).hasNoEffect, true)
+  const ping: Work = script => script.exec('web-0', 'ping')
+  t.equal(verdictFor({ a: ping, b: ping, update: ping }).hasNoEffect, true, 'a periodic command is no effect')
   t.equal(verdictFor({ a: data('1'), b: data('2'), update: data('2'), undo: data('1') }).hasNoEffect, false)
   t.equal(verdictFor({ update: script => script.exec('web-0', 'reload') }).hasNoEffect, false)
 })
@@ -182,7 +255,7 @@ t.test('symptom descriptions contain no Secret values', async t => {
 t.test('an update step waits for the full timeout only if its difference from a fresh start would be a finding', async t => {
   const waits = (scenario: Scenario) => [false, true].map(hasWaited => !canLeaveStep(verdictFor(scenario), 'update', hasWaited))
   t.strictSame(waits({}), [false, false])
-  t.strictSame(waits({ a: claims('1'), b: claims('2') }), [true, false])
+  t.strictSame(waits({ update: data('backup') }), [true, false])
   t.strictSame(waits({ a: data('1'), b: data('2') }), [true, true])
 })
 

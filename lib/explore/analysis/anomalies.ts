@@ -6,7 +6,8 @@ import { differencesOf, withoutReferenceErrors } from './differences-from-refere
 import { normalizeRun, type Reference } from './fault-free-reference.js'
 import type { NormalizedRun } from './normalized-run.js'
 import type { NormalizedState } from './normalized-state.js'
-import { type Oracle, type OracleName, type StepContext, type Symptom, symptomRanks } from './oracle.js'
+import { type Oracle, type OracleName, type StateDifference, type StepContext, type Symptom, symptomRanks } from './oracle.js'
+import { isBenign } from './oracles/benign-differences.js'
 import { crashOracle } from './oracles/crash.js'
 import { deletionCountsOracle } from './oracles/deletion-counts.js'
 import { deposedLeaderOracle } from './oracles/deposed-leader.js'
@@ -63,17 +64,45 @@ export function findAnomalies(reference: Reference, run: RecordedRun, control?: 
       if (context === undefined) continue
       const symptoms = [...(step.isUnseen ? [] : oraclesFor(context)), ...everyStepOracles].flatMap(oracle => oracle(context)).sort(byRank)
       const byNoteReason = new Map<string | undefined, Symptom[]>()
-      // If the root cause is only a note, the symptoms that follow from it belong to the same note.
-      const causeNoteReason = symptoms[0]?.rank === 'deaf' ? symptoms[0].excuse : undefined
-      for (const symptom of symptoms) addToMultimap(byNoteReason, causeNoteReason ?? symptom.excuse, symptom)
+      for (const symptom of symptoms)
+        addToMultimap(byNoteReason, inheritedNoteReason(symptom, symptoms[0] as Symptom) ?? symptom.excuse, symptom)
       const problems = byNoteReason.get(undefined)
       // If the step has a real problem, drop the symptoms that are only notes. They are most likely its consequences.
-      const groups = problems === undefined ? [...byNoteReason.values()] : [problems]
+      const groups = problems === undefined ? [...byNoteReason.values()] : splitByCrash(problems)
       anomalies.push(...groups.map(group => createAnomaly(context, group as [Symptom, ...Symptom[]])))
       // Stop at the first wrong state, because anomalies in later steps would only be its consequences.
       if (problems !== undefined && stateOracle(context).some(({ excuse: noteReason }) => noteReason === undefined)) return anomalies
     }
   return anomalies
+}
+
+/** Each panic is a cause of its own. */
+function splitByCrash(symptoms: Symptom[]): Symptom[][] {
+  const others = symptoms.filter(({ oracle }) => oracle === 'crash').slice(1)
+  return [symptoms.filter(symptom => !others.includes(symptom)), ...others.map(symptom => [symptom])]
+}
+
+/** If a child that is not restored is only a note, so is what follows from it: its dependents, statuses, and checksums in annotations. */
+function inheritedNoteReason({ rank, difference }: Symptom, lead: Symptom): string | undefined {
+  const isConsequence =
+    symptomRanks.indexOf(rank) >= symptomRanks.indexOf('effect') ||
+    difference?.key === lead.difference?.key ||
+    difference?.path?.includes('.annotations.') ||
+    difference?.actual?.includes(` of former ${lead.difference?.key}>`)
+  return lead.rank === 'deaf' && isConsequence ? lead.excuse : undefined
+}
+
+/** Returns the differences of a run that a rule excused, with or without a note. */
+export function findExcusedDifferences(reference: Reference, run: RecordedRun): string[] {
+  const contexts = run.steps.flatMap(step =>
+    phasesToCheck(run, step).flatMap(phase => contextOf(reference, run, step, phase, undefined) ?? [])
+  )
+  const describe = ({ key, path = '' }: StateDifference): string => `${key} ${path}`.trim()
+  const notes = findAnomalies(reference, run).flatMap(({ isNote, symptoms }) => (isNote ? symptoms : []))
+  return [
+    ...contexts.flatMap(context => context.differences.filter(difference => isBenign(context, difference)).map(describe)),
+    ...notes.map(({ difference, title }) => (difference === undefined ? title : describe(difference)))
+  ]
 }
 
 /**

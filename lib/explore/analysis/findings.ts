@@ -24,6 +24,8 @@ export interface Finding {
   readonly id: string
   /** The ids of all merged anomalies. Which of them becomes `id` depends on the plans that ran. */
   readonly ids: readonly string[]
+  /** The less specific ids that earlier releases printed. An `--accept` file may still have them. */
+  readonly formerIds?: readonly string[]
   /** A `note` cannot be fixed in the operator, or did not reproduce. `unconfirmed` means that the plan was not rerun. */
   readonly verdict: 'finding' | 'note' | 'unconfirmed'
   readonly oracle: OracleName
@@ -44,6 +46,10 @@ export interface Finding {
   readonly withFault: ReproductionCount
   readonly withoutFault: ReproductionCount
   readonly otherPlans: readonly string[]
+  /** True if operators usually do this work only after their application has responded. */
+  readonly mayNeedApplication?: boolean
+  /** True for a note that would be a finding, if the operator's calls had not failed. The exploration then has no verdict. */
+  readonly isBlocked?: true
   /** A run that shows the finding. It contains Secrets. */
   readonly run: RecordedRun
 }
@@ -185,6 +191,7 @@ function describeFinding(
   return {
     id: anomaly.key,
     ids: [...new Set([anomaly.key, ...group.map(member => member.anomaly.key)])],
+    formerIds: [...new Set(group.flatMap(member => member.anomaly.symptoms[0].formerIds ?? []))],
     oracle: anomaly.oracle,
     title: anomaly.title,
     step: anomaly.step,

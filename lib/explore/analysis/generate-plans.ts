@@ -46,7 +46,7 @@ const planners: readonly Planner[] = [
  */
 const extendedPlansMax = 80
 
-/** Returns the plans sorted by rank. Within a rank the fault kinds are interleaved, so that a short exploration tries some of each. */
+/** Returns the best plan of each kind, and then the others by rank. Within a rank the kinds take turns. */
 export function generatePlans(outline: RunOutline, { allGoOn = false } = {}): Plan[] {
   const drafts = planners.flatMap(planner => {
     const turns = new Map<number, number>()
@@ -64,9 +64,12 @@ export function generatePlans(outline: RunOutline, { allGoOn = false } = {}): Pl
     idCounts.set(id, occurrence)
     return { plan: { id: occurrence === 1 ? id : `${id}+${occurrence}`, ...plan }, rank, turn }
   })
-  return named
-    .sort((a, b) => a.rank - b.rank || a.turn - b.turn)
-    .map(({ plan }, position) => withLastStep(outline, plan, allGoOn || position < extendedPlansMax))
+  const sorted = named.sort((a, b) => a.rank - b.rank || a.turn - b.turn)
+  const kinds = new Set<string>()
+  const firstOfEachKind = sorted.filter(({ plan }) => !kinds.has(plan.kind) && kinds.add(plan.kind))
+  return [...new Set([...firstOfEachKind, ...sorted])].map(({ plan }, position) =>
+    withLastStep(outline, plan, allGoOn || position < extendedPlansMax)
+  )
 }
 
 /**

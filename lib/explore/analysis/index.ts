@@ -1,8 +1,9 @@
 // The pure logic of `kabuki explore`: plans, the reference, oracles, findings and reports.
 
-export { type Anomaly, findAnomalies, lastStepMatchesReference } from './anomalies.js'
+export { type Anomaly, findAnomalies, findExcusedDifferences, lastStepMatchesReference } from './anomalies.js'
 export { cacheableRuns, controlRunsNeeded, isReferenceCurrent } from './cached-reference-validity.js'
 export { cannotSeeSteps } from './changes-visible-to-operator.js'
+export { accountForFailedCalls, describeFailedCalls } from './failed-calls.js'
 export {
   findDivergingStep,
   learnReference,
@@ -13,7 +14,8 @@ export {
 } from './fault-free-reference.js'
 export type { DriftTarget, Plan, PlanKind, RequestSelector } from './fault-plan.js'
 export { applyFieldEdit, editsMax, type FieldEdit, generateFieldEdits } from './fields/generate-field-edits.js'
-export { findRemovablePaths, removePaths, type VersionPair } from './fields/minimize-object-pair.js'
+export { secondStorageClass } from './fields/known-values.js'
+export { findRemovablePaths, removePaths, splitByField, type VersionPair } from './fields/minimize-object-pair.js'
 export { type FieldPath, type FieldSchema, formatFieldPath, mergePatchOf } from './fields/schema.js'
 export { buildFindingTrace } from './finding-trace-export.js'
 export { type ConfirmationRuns, type Finding, mergeIntoFindings } from './findings.js'
@@ -24,10 +26,19 @@ export type { StateDifference } from './oracle.js'
 export { type PermissionReport, PermissionTracker } from './rbac-usage.js'
 export type { OperatorExit, RecordedRun, RecordedStep, RunPhase, StoreChange, TimelineMark } from './recorded-run.js'
 export { findWaitEndMs, realTimeNotices, recoveryTimeoutFor, usualTimerMsMax } from './recovery-timeout.js'
+export { findReferenceDefects } from './reference-defects.js'
 export { outlineOf } from './reference-run-outline.js'
 export { buildErrorReport, buildExploreReport, type Report, type ReportedError } from './report.js'
 export { formatReportText } from './report-text.js'
 export { isBackgroundRequest, qualifiedResourceOf, stepsUser } from './request-classification.js'
 export { estimateTimeLeftMs } from './time-estimate.js'
-export { findingOfCase, noEffectNote, referenceErrorsOf, type UpdateCase } from './updates/findings.js'
-export { canLeaveStep, evaluateUpdate, isBugSymptom, type UpdateSteps, type UpdateVerdict } from './updates/update-versus-fresh-verdict.js'
+export { causeOf, fieldsNote, mergeUpdateFindings, referenceErrorsOf, type UpdateObservation } from './updates/findings.js'
+export {
+  canLeaveStep,
+  evaluateUpdate,
+  isBugSymptom,
+  storedObjectsOf,
+  type UpdateSteps,
+  type UpdateVerdict,
+  updatedKeysOf
+} from './updates/update-versus-fresh-verdict.js'

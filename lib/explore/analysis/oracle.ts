@@ -63,6 +63,9 @@ export interface Symptom {
   readonly oracle: OracleName
   /** Identifies what is wrong, independently of the plan, the step and any values. */
   readonly id: string
+  /** The less specific ids that earlier releases printed for this symptom. */
+  readonly formerIds?: readonly string[]
+  readonly difference?: StateDifference
   readonly rank: (typeof symptomRanks)[number]
   readonly title: string
   /** The title with its details. */

@@ -118,7 +118,7 @@ export class PermissionTracker {
 }
 
 /** client-go tries an exec over WebSocket, which is a `get`. If that is denied, it falls back to SPDY, which is a `create`. */
-const hasSpdyFallback = (denied: HistoryEntry, entries: readonly HistoryEntry[]): boolean =>
+export const hasSpdyFallback = (denied: HistoryEntry, entries: readonly HistoryEntry[]): boolean =>
   denied.verb === 'get' &&
   ['exec', 'attach', 'portforward'].includes(denied.subresource) &&
   entries.some(({ verb, subresource }) => verb === 'create' && subresource === denied.subresource)

@@ -58,6 +58,8 @@ export interface RecordedStep extends RunPhase {
   readonly reads?: readonly HistoryEntry[]
   /** The user's `eventually` invariants that held at the end of the step. */
   readonly kept?: readonly string[]
+  /** The connections and lookups that failed because the operator is isolated, or because pods are simulated. */
+  readonly failedCalls?: readonly { readonly target: string; readonly reason: 'isolated' | 'simulated' }[]
   /** The error message, if the API kept rejecting the step until the timeout. */
   readonly refusal?: string
   /** What happened after the idle operator was restarted. Set in `restart` and `upgrade` plans, and after a wrong state. */
@@ -69,6 +71,8 @@ export interface RunPhase {
   /** The writes of all operator processes, including failed and no-op writes, and the reads that were denied or failed by a fault. */
   readonly requests: readonly HistoryEntry[]
   readonly changes: readonly StoreChange[]
+  /** The reasons of the Warning Events that the operator wrote. */
+  readonly warnings?: readonly string[]
   /** The commands that the operator ran in pods. */
   readonly commands: readonly HistoryEntry[]
   /**

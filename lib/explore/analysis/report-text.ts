@@ -2,11 +2,20 @@
 //
 // Ids, paths and commands are never wrapped, so they can be pasted. User-supplied text never starts a line.
 
-import { formatCount, formatDuration, formatWrappedList, toPrintable, toPrintableLine, wrapText } from '../../runtime/std/index.js'
+import {
+  firstLines,
+  formatCount,
+  formatDuration,
+  formatWrappedList,
+  toPrintable,
+  toPrintableLine,
+  wrapText
+} from '../../runtime/std/index.js'
 import { hasFired, type Report, type ReportedError, type ReportedFinding, type ReportedPlan } from './report.js'
 
 const width = 80
 const labelWidth = 11
+const otherPlansMax = 6
 const listedMax = 20
 const manifestLinesMax = 14
 
@@ -83,6 +92,7 @@ export function findingLines(heading: string, finding: ReportedFinding): string[
     ...field('after', `step ${step}`),
     ...differences.flatMap((line, index) => hangingIndent(label(index === 0 ? 'differs' : ''), line, labelWidth + 2)),
     ...field('repeats', formatReproductions(finding)),
+    ...firstLines(finding.otherPlans, otherPlansMax).flatMap((line, index) => unwrappedField(index === 0 ? 'also in' : '', line)),
     ...manifestLines(manifests),
     ...unwrappedField('id', id),
     ...unwrappedField('steps', steps),
@@ -141,6 +151,7 @@ function summaryLines(report: Report): string[] {
   const countLines = ended === 'listed' || plans.length === 0 ? [] : [`${formatCount(plans.length, 'plan')}: ${counts.join(', ')}.`]
   return [
     ...notices,
+    ...limitsOfPass(report),
     [...countLines, ...earlyEndLines].join(' '),
     formatPlansNotRun(report),
     fieldsText(report),
@@ -148,6 +159,14 @@ function summaryLines(report: Report): string[] {
   ]
     .filter(text => text !== '')
     .flatMap(text => hangingIndent('', text))
+}
+
+function limitsOfPass({ result, ended, excused = [], notTried = [] }: Report): string[] {
+  if (result !== 'passed' || ended === 'listed') return []
+  return [
+    `Not tried: ${notTried.join(', ')}.`,
+    `Excused: ${formatCount(excused.length, 'difference')}${excused.length > 0 ? ' (see -o json)' : ''}.`
+  ]
 }
 
 function fieldsText({ fields, ended }: Report): string {

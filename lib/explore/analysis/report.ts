@@ -20,6 +20,10 @@ export interface Report {
   readonly references: number
   /** The values that vary between the fault-free runs, and so are not compared. */
   readonly masks: readonly string[]
+  /** The differences that a rule excused, with or without a note. */
+  readonly excused?: readonly string[]
+  /** What the exploration did not check, apart from the plans that did not run. */
+  readonly notTried?: readonly string[]
   readonly findings: readonly ReportedFinding[]
   /** The anomalies that could not be confirmed before the time limit. */
   readonly unconfirmed: readonly ReportedFinding[]
@@ -109,6 +113,7 @@ export interface ExplorationResult {
   }[]
   readonly findings: readonly Finding[]
   readonly rights?: PermissionReport
+  readonly excused?: readonly string[]
   readonly rejectedFields?: readonly string[]
   readonly notices: readonly string[]
   readonly ms: number
@@ -138,9 +143,15 @@ export const buildErrorReport = (error: ReportedError, tookMs: number): Report =
 })
 
 export function buildExploreReport(exploration: ExplorationResult, { accepted, selection, artifactsOf }: ReportOptions): Report {
-  const { reference, rights, notices } = exploration
-  const categoryOf = ({ verdict, ids }: Finding): string =>
-    verdict !== 'note' && ids.some(id => accepted.includes(id)) ? 'accepted' : verdict
+  const { reference, rights, excused = [] } = exploration
+  const categoryOf = (finding: Finding): string =>
+    acceptingIdsOf(finding).some(id => accepted.includes(id)) ? 'accepted' : finding.verdict
+  const broadIdNotices = accepted.flatMap(id => {
+    const covered = exploration.findings.filter(finding => acceptingIdsOf(finding).includes(id)).length
+    return covered > 1
+      ? `The accepted id ${id} covers ${covered} findings. Replace it with their own ids, or it will hide new ones too.`
+      : []
+  })
   const findingsIn = (category: string): ReportedFinding[] =>
     exploration.findings
       .filter(finding => categoryOf(finding) === category)
@@ -152,7 +163,7 @@ export function buildExploreReport(exploration: ExplorationResult, { accepted, s
     tookMs: Math.round(ms)
   }))
   const ended = selection === 'list' && exploration.ended === 'done' ? 'listed' : exploration.ended
-  const found = new Set(exploration.findings.flatMap(({ ids }) => ids))
+  const found = new Set(exploration.findings.flatMap(finding => [...finding.ids, ...acceptingIdsOf(finding)]))
   const details = {
     ended,
     tookMs: Math.round(exploration.ms),
@@ -166,11 +177,32 @@ export function buildExploreReport(exploration: ExplorationResult, { accepted, s
       notes: findingsIn('note')
     },
     notFound: ended === 'done' && selection === 'all' ? accepted.filter(id => !found.has(id)) : [],
-    ...{ plans, ...fieldCoverageOf(exploration), ...(rights && reference && { rights }), notices }
+    ...{ plans, ...fieldCoverageOf(exploration), ...(rights && reference && { rights }), excused },
+    notTried: notTriedOf(exploration, selection),
+    notices: [...exploration.notices, ...broadIdNotices]
   } as const
   const noReferenceReason = `stopped before learning what the operator does${ended === 'time' ? '; increase --for' : ''}`
   const doubts = reference === undefined ? [noReferenceReason] : noVerdictReasons(details, selection)
+  if (exploration.findings.some(finding => finding.isBlocked && categoryOf(finding) === 'note'))
+    doubts.push("the operator's failed connections may explain a difference; see the notes")
   return { result: details.findings.length > 0 ? 'failed' : doubts.length > 0 ? 'error' : 'passed', ...details, doubts }
+}
+
+const acceptingIdsOf = ({ verdict, isBlocked, ids, formerIds = [] }: Finding): readonly string[] =>
+  verdict === 'note' && !isBlocked ? [] : [...ids, ...formerIds]
+
+function notTriedOf({ plans, rejectedFields, rights }: ExplorationResult, selection: ReportOptions['selection']): string[] {
+  const isAboutFields = rejectedFields !== undefined
+  const lacks = (kind: string): boolean =>
+    selection === 'all' && !isAboutFields && !plans.some(({ plan }) => plan.id.startsWith(`${kind}:`))
+  return [
+    (selection === 'some' || selection === 'none') && 'other plans (omit --plan)',
+    isAboutFields ? 'faults (omit --fields)' : 'each field (--fields)',
+    lacks('update') && 'updates (add a step that changes an object)',
+    lacks('leader') && 'leader changes',
+    lacks('upgrade') && 'upgrades (--upgrade-from)',
+    rights === undefined && 'permissions (--rbac)'
+  ].filter(text => text !== false)
 }
 
 function fieldCoverageOf({ plans, rejectedFields: rejected }: ExplorationResult): Pick<Report, 'fields'> {

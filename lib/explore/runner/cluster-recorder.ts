@@ -59,6 +59,8 @@ export class ClusterRecorder {
   /** Kubelets write their nodes all the time, so a node counts only once the operator has written it. */
   readonly #writtenNodes = new Set<string>()
   readonly #programKeys = new Set<string>()
+  /** The reason of each Warning Event, by its revision. */
+  readonly #warnings = new Map<number | undefined, string>()
   #sequence = 0
 
   constructor(cluster: RunningCluster, group: string, baseline: Baseline, since: number, always: CheckOptions['always'] = {}) {
@@ -98,17 +100,23 @@ export class ClusterRecorder {
       const changes = this.#withoutProgramObjects(all)
       this.checker.applyChanges(changes, reply.revision)
       for (const change of changes) this.#recordChange(change)
+      for (const { revision, object } of changesOf({
+        ...reply,
+        changes: reply.changes.filter(({ key }) => key.startsWith('/registry/events/'))
+      }))
+        if (object?.type === 'Warning') this.#warnings.set(revision, object.reason)
       more = reply.more
     }
   }
 
-  since(from: RecorderPosition): Pick<RunPhase, 'requests' | 'changes' | 'commands' | 'objects'> {
+  since(from: RecorderPosition): Pick<RunPhase, 'requests' | 'changes' | 'commands' | 'warnings' | 'objects'> {
     const operatorRequests = this.operatorRequests.slice(from.operatorRequests)
     return {
       requests: operatorRequests.filter(
         entry => hasFailed(entry) || !(isRead(entry) || isBackgroundRequest(entry) || entry.command !== undefined)
       ),
       commands: operatorRequests.filter(({ command, code }) => command !== undefined && code === switchingProtocols),
+      warnings: operatorRequests.flatMap(({ revision }) => this.#warnings.get(revision) ?? []),
       changes: this.changes.slice(from.changes),
       objects: [...this.#touched.values()]
     }

@@ -4,6 +4,7 @@
 import { formatDuration } from '../../runtime/std/index.js'
 import {
   cannotSeeSteps,
+  describeFailedCalls,
   findDivergingStep,
   isBackgroundRequest,
   learnReference,
@@ -174,12 +175,12 @@ function failureOf({ run, operatorRequests }: RunResult): ExploreError | undefin
     return new ExploreError(
       reason,
       `the operator exited ${cause} ${when}, with no fault injected`,
-      lostLease ?? exitAdvice(run, operatorRequests),
+      withFailedCalls(run, lostLease ?? exitAdvice(run, operatorRequests)),
       log
     )
   }
   if (operatorRequests.length === 0)
-    return new ExploreError('not-started', 'the operator is running but sends no API requests', connectAdvice, log)
+    return new ExploreError('not-started', 'the operator is running but sends no API requests', withFailedCalls(run, connectAdvice), log)
   if (last?.refusal !== undefined) {
     const message = `step ${last.name} failed with no fault injected: ${last.refusal}`
     if (/has no kind|could not find the requested resource|404 page not found/.test(last.refusal))
@@ -190,7 +191,7 @@ function failureOf({ run, operatorRequests }: RunResult): ExploreError | undefin
     return new ExploreError(
       'restless',
       `the operator never settles in step ${last.name}, with no fault injected`,
-      neverSettlesAdvice(run),
+      withFailedCalls(run, neverSettlesAdvice(run)),
       log
     )
   return undefined
@@ -202,8 +203,10 @@ function neverWritesError({ run, operatorRequests }: RunResult): ExploreError {
   const watches = watched.size === 0 ? 'It watches nothing.' : `It watches ${[...watched].join(', ')}.`
   const requests = run.steps.flatMap(step => step.requests)
   const advice = deniedAdvice(requests) ?? `${watches} Make sure that a step creates an object of a kind and namespace that it watches.`
-  return new ExploreError('never-writes', 'the operator changes nothing in any step', advice, run.log)
+  return new ExploreError('never-writes', 'the operator changes nothing in any step', withFailedCalls(run, advice), run.log)
 }
+
+const withFailedCalls = ({ steps }: RecordedRun, advice: string): string => [...describeFailedCalls(steps), advice].join('\n')
 
 const connectAdvice =
   'The operator must use $KUBECONFIG, or log in as in a pod, which needs a mount namespace. If it takes a flag, pass {kubeconfig}. Set other environment variables with --env.'

@@ -1,7 +1,7 @@
 // Supervises the operator's processes during one run. It restarts the leading process a few times if that exits, as a
 // kubelet would, and tracks when the operator's watches are open.
 
-import type { Program } from '../../testing/index.js'
+import type { FailedCall, Program } from '../../testing/index.js'
 import type { OperatorExit, TimelineMark } from '../analysis/index.js'
 import type { ClusterRecorder } from './cluster-recorder.js'
 import { lastLines } from './explore-error.js'
@@ -26,6 +26,8 @@ export class OperatorSupervisor {
   readonly #watched: readonly string[]
   /** Maps each program to the number of its exits that are already recorded. */
   readonly #programs = new Map<Program, number>()
+  /** How often the calls of each program to each target had failed when `takeFailedCalls` was last called. */
+  readonly #failureCounts = new Map<string, number>()
   #leader: Program
   #expectedWatches: ExpectedWatches | undefined
 
@@ -98,6 +100,16 @@ export class OperatorSupervisor {
   async expectWatches(resources: readonly string[], graceMs = warmUpMs): Promise<void> {
     await this.#recorder.pull()
     this.#expectedWatches = { resources, graceMs, from: this.#recorder.operatorRequests.length }
+  }
+
+  /** Resolves to the leader's calls that have failed since the last time. */
+  async takeFailedCalls(): Promise<FailedCall[]> {
+    return (await this.#leader.failedCalls()).filter(({ target, reason, count }) => {
+      const key = `${this.#leader.user} ${reason} ${target}`
+      const isNew = this.#failureCounts.get(key) !== count
+      this.#failureCounts.set(key, count)
+      return isNew
+    })
   }
 
   stopExpecting(): void {

@@ -3,7 +3,7 @@
 
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import { type Program, type RunningCluster, type StartOptions, startCluster } from '../../testing/index.js'
-import type { RecordedRun } from '../analysis/index.js'
+import { type RecordedRun, secondStorageClass } from '../analysis/index.js'
 import { type Baseline, ClusterRecorder, fetchBaseline } from './cluster-recorder.js'
 import { faultRunners } from './inject-planned-faults.js'
 import type { SearchOptions } from './options-progress-and-result.js'
@@ -59,6 +59,7 @@ export class ExploreWorker implements RunEnvironment {
       // Real containers can run the commands, so they need no canned responses.
       if (options.cluster?.runtime !== 'runc') await cluster.answerExec([{}])
       await relaxClusterLimits(cluster, options.cluster?.nodes === undefined)
+      await addSecondStorageClass(cluster)
       const operator = await cluster.run(options.command, { ...options.program, ...clockOptions(options), start: false })
       await options.setup?.(cluster)
       await cluster.settled()
@@ -119,6 +120,11 @@ async function relaxClusterLimits(cluster: RunningCluster, mayReplaceNode: boole
   if (!mayReplaceNode) return
   await cluster.nodes.add({ capacity: { cpu: '1000', memory: '4Ti', pods: 250 } })
   await cluster.nodes.remove('worker-1')
+}
+
+async function addSecondStorageClass({ client }: RunningCluster): Promise<void> {
+  const standard = await client.read({ apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', metadata: { name: 'standard' } })
+  await client.create({ ...standard, metadata: { name: secondStorageClass } })
 }
 
 async function runSteps(runner: StepRunner, { plan }: RunSpec): Promise<void> {

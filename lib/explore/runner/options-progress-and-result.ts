@@ -62,6 +62,7 @@ export interface Exploration {
   readonly plans: readonly PlanResult[]
   readonly findings: readonly Finding[]
   readonly notices: readonly string[]
+  readonly excused: readonly string[]
   /** With `fields`, the fields for which the API accepted no value. */
   readonly rejectedFields?: readonly string[]
   /** Set only if the operator ran with its own roles. */

@@ -2,9 +2,12 @@
 // than the reference waited, the reference is wrong, and the search stops so that it can be learned again.
 
 import {
+  accountForFailedCalls,
   estimateTimeLeftMs,
   type Finding,
   findAnomalies,
+  findExcusedDifferences,
+  findReferenceDefects,
   type Plan,
   type PlanKind,
   type RecordedRun,
@@ -45,6 +48,9 @@ const faultFreeRuns = 8
 
 export class Search implements TrialRunner {
   readonly trials: AnomalyConfirmer
+  readonly excused = new Set<string>()
+  /** The runs that confirm the reference's own defects. */
+  readonly #patientRuns: RecordedRun[] = []
   readonly #updates: UpdateTrials
   readonly #plans: SelectedPlans
   readonly shortTimeoutMs: number
@@ -75,7 +81,9 @@ export class Search implements TrialRunner {
   }
 
   get findings(): Finding[] {
-    return [...this.#updates.findings, ...this.trials.findings]
+    const defects = findReferenceDefects(this.#learned.reference, this.#patientRuns)
+    const others = [...this.#updates.findings, ...this.trials.findings].filter(({ id }) => !defects.some(defect => defect.id === id))
+    return [...defects, ...others].map(finding => accountForFailedCalls(this.trials.reference, finding))
   }
 
   /** Resolves when all plans have run or the signal aborts. If a late write is missing from the reference, it resolves to that write. */
@@ -84,6 +92,7 @@ export class Search implements TrialRunner {
     const steps = reference.runs[0]?.steps.filter(({ role }) => role === 'user' || role === 'delete') ?? []
     if (checksLateWrites) for (const { name } of steps) this.#unchecked.add(name)
     const tasks = [
+      this.#confirmDefects(),
       ...this.#checkLateWrites(this.#firstToCheck(steps.map(({ name }) => name))),
       ...runs.map(run => this.#evaluate(run)),
       ...Array.from({ length: this.#context.options.plans?.includes('none') ? faultFreeRuns : 0 }, () => this.#runWithoutFault()),
@@ -98,11 +107,12 @@ export class Search implements TrialRunner {
 
   /** A plan still counts as passed if its anomaly did not recur, or is one that the operator cannot fix. */
   planResults(findings: readonly Finding[]): PlanResult[] {
-    const idsOf = (verdict: Finding['verdict']): Set<string | undefined> =>
-      new Set(
-        findings.filter(item => item.verdict === verdict).flatMap(({ plan, change, otherPlans }) => [(plan ?? change)?.id, ...otherPlans])
-      )
-    const [found, unconfirmed] = [idsOf('finding'), idsOf('unconfirmed')]
+    const idsOf = (isWanted: (finding: Finding) => unknown): Set<string | undefined> =>
+      new Set(findings.filter(isWanted).flatMap(({ plan, change, otherPlans }) => [(plan ?? change)?.id, ...otherPlans]))
+    const [found, unconfirmed] = [
+      idsOf(({ verdict, isBlocked }) => verdict === 'finding' || isBlocked),
+      idsOf(({ verdict }) => verdict === 'unconfirmed')
+    ]
     return [...this.#results.values()].map(result => {
       if (found.has(result.plan.id)) return { ...result, outcome: 'alarm' }
       return unconfirmed.has(result.plan.id) ? { ...result, outcome: 'undecided', why: 'there was no time to confirm its alarm' } : result
@@ -162,7 +172,7 @@ export class Search implements TrialRunner {
       const { skipReason: why } = attempt.verdict
       this.#results.set(plan, { plan, ms: attempt.ms, ...(why === undefined ? { outcome: 'passed' } : { outcome: 'not-fired', why }) })
       this.#reportProgress()
-      if (await this.#updates.confirmAnomalies(plan, attempt)) this.#announceFindings()
+      if (await this.#updates.confirmAnomalies(plan, attempt)) this.announceFindings()
     } catch (error) {
       this.#recordFailure(plan, error)
     }
@@ -202,11 +212,26 @@ export class Search implements TrialRunner {
     this.#abortController.abort()
   }
 
-  async #evaluate(run: RecordedRun): Promise<void> {
-    if (await this.trials.confirmAnomalies(run)) this.#announceFindings()
+  async #confirmDefects(): Promise<void> {
+    const { patienceMs: lateWaitMs } = this.#context
+    for (;;) {
+      const lastStep = findReferenceDefects(this.#learned.reference, this.#patientRuns).find(
+        ({ verdict }) => verdict === 'unconfirmed'
+      )?.step
+      if (lastStep === undefined) return
+      const run = await this.run(() => ({ lastStep, lateWaitMs, patienceMs: this.shortTimeoutMs }))
+      if (run.steps.at(-1)?.name !== lastStep) return
+      this.#patientRuns.push(run)
+      this.announceFindings()
+    }
   }
 
-  #announceFindings(): void {
+  async #evaluate(run: RecordedRun): Promise<void> {
+    for (const difference of findExcusedDifferences(this.trials.reference, run)) this.excused.add(difference)
+    if (await this.trials.confirmAnomalies(run)) this.announceFindings()
+  }
+
+  announceFindings(): void {
     for (const finding of this.findings) {
       if (finding.verdict !== 'finding' || finding.ids.some(id => this.#announcedIds.has(id))) continue
       for (const id of finding.ids) this.#announcedIds.add(id)

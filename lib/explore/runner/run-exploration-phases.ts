@@ -7,6 +7,7 @@ import { setMaxListeners } from 'node:events'
 import { availableParallelism, freemem } from 'node:os'
 import { busyDetectionWarning, isProgramBusy } from '../../runtime/platform/index.js'
 import { canIsolate } from '../../testing/index.js'
+import { describeFailedCalls } from '../analysis/index.js'
 import { cacheReference, searchWithCachedReference } from './cached-reference-search.js'
 import { ClusterPool } from './cluster-pool.js'
 import { type LateWrite, type LearnedReference, learnFromRuns, probeOperator } from './learn-from-fault-free-runs.js'
@@ -56,7 +57,7 @@ export async function runExploration(input: SearchOptions): Promise<Exploration>
     await pool.stop()
   }
   const { search } = explorer
-  const findings = search?.findings ?? []
+  const findings = options.isListOnly ? [] : (search?.findings ?? [])
   const { rights } = pool
   const plans = search?.planResults(findings) ?? []
   return {
@@ -64,7 +65,8 @@ export async function runExploration(input: SearchOptions): Promise<Exploration>
     reference: search?.trials.reference,
     plans,
     findings,
-    notices,
+    notices: [...notices, ...describeFailedCalls(search?.trials.reference.inputRuns.flatMap(({ steps }) => steps) ?? [])],
+    excused: [...(search?.excused ?? [])].sort(),
     ...(rights && { rights }),
     ...(explorer.fields && { rejectedFields: explorer.fields.rejected }),
     ms: performance.now() - startedMs

@@ -117,11 +117,11 @@ export class RunRecord {
       if (!this.#violations.has(violation.guarantee)) this.#violations.set(violation.guarantee, { ...violation, step })
   }
 
-  endStep(isUnseen: boolean, unwatched: readonly string[] = []): void {
+  endStep(isUnseen: boolean, unwatched: readonly string[] = [], failedCalls: RecordedStep['failedCalls'] = []): void {
     const invariants = Object.entries(this.#options.eventually ?? {})
     const kept = invariants.filter(([, invariant]) => !invariant(this.#recorder.checker.snapshot)).map(([guarantee]) => guarantee)
     const reads = this.#spec.plan === undefined ? this.#recorder.readsSince(this.openPhase.from) : []
-    this.push({ ...(this.stepsSoFar.at(-1) as RecordedStep), isUnseen, kept, unwatched, reads })
+    this.push({ ...(this.stepsSoFar.at(-1) as RecordedStep), isUnseen, kept, unwatched, reads, failedCalls })
   }
 
   push(step: RecordedStep): void {

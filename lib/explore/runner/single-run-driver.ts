@@ -134,7 +134,7 @@ export class StepRunner implements RunState {
     // It does not matter that a step gave up waiting for a slow operator if the final state is right.
     if (isAsExpected) record.rejection = undefined
     record.recordViolations(record.unmet())
-    record.endStep(false, isAsExpected ? [] : await this.#unwatched())
+    record.endStep(false, isAsExpected ? [] : await this.#unwatched(), await this.operator.takeFailedCalls())
     this.#hasWrongState = !isAsExpected
     if (!isAsExpected && this.spec.reference !== undefined && this.spec.route === undefined && record.steps.at(-1)?.isAtRest)
       await this.restart()

@@ -32,12 +32,19 @@ interface Field {
 export const editsMax = 2_000
 const depthMax = 12
 const nonSpecFields = ['apiVersion', 'kind', 'metadata', 'status']
-const rankPenalties: Readonly<Record<FieldEdit['how'], number>> = { set: 0, break: 0, change: 0, remove: 1, empty: 1, zero: 3 }
+const rankPenalties: Readonly<Record<FieldEdit['how'], number>> = { set: 0, break: 0, change: 0, remove: 0, empty: 1, zero: 3 }
 
 export function generateFieldEdits(sample: ApiObject, schema: FieldSchema): FieldEdit[] {
   const root = { path: [], schema, value: sample, isRequired: true, absentParents: 0 }
   const names = Object.keys(schema.properties ?? {}).filter(name => !nonSpecFields.includes(name))
-  return names.flatMap(name => editsWithin(childField(root, name))).sort((a, b) => a.rank - b.rank)
+  const byRank = (a: FieldEdit, b: FieldEdit): number => a.rank - b.rank
+  const edits = names.flatMap(name => editsWithin(childField(root, name))).sort(byRank)
+  // The same edit in a second component, or a further setting of the same object, mostly runs the same code.
+  const counts = new Map<string, number>()
+  const countEarlier = (key: string): number => counts.set(key, (counts.get(key) ?? -1) + 1).get(key) as number
+  const penaltyOf = ({ path, how }: FieldEdit): number =>
+    countEarlier(`${how} ${nameOf(path)}`) / 2 + (path.length > 2 ? countEarlier(`${how} in ${path.slice(0, -1)}`) / 4 : 0)
+  return edits.map(edit => ({ ...edit, rank: edit.rank + penaltyOf(edit) })).sort(byRank)
 }
 
 /** Returns the sample with the value at the path. Missing parents get their required fields. */
@@ -59,7 +66,7 @@ function editsWithin(field: Field): FieldEdit[] {
   if (path.length > depthMax) return []
   const current = value ?? schema.default
   const known = knownValuesOf(nameOf(path), schema, current)
-  const rank = path.length / 2 + absentParents + (known === undefined ? 1 : 0)
+  const rank = path.length / 4 + absentParents / 2 + (known !== undefined || value !== undefined || schema.type === 'boolean' ? 0 : 1)
   const edit = (how: FieldEdit['how'], values: readonly unknown[], overrides?: Partial<FieldEdit>): FieldEdit => ({
     ...{ path, how, values, rank: rank + rankPenalties[how] },
     ...overrides
@@ -78,6 +85,7 @@ function editsWithin(field: Field): FieldEdit[] {
     known?.broken !== undefined && edit('break', [known.broken]),
     value !== undefined && !isRequired && edit('remove', [undefined]),
     childEdits.length > 0 && schema.type === 'object' && current === undefined && edit('empty', [minimalValueOf('', schema)]),
+    Array.isArray(value) && value.length > 0 && isRequired && edit('empty', [[]], { rank }),
     mayBeZero && edit('zero', [0]),
     ...childEdits
   ].filter(candidate => candidate !== false)

@@ -30,6 +30,8 @@ const appendVariants = (current: unknown, make: (word: string) => unknown): Know
 
 /** The simulated runtime fails to pull this tag. */
 const missingTag = 'does-not-exist'
+/** Each cluster of an exploration has this class besides the default one. */
+export const secondStorageClass = 'kabuki'
 const linux = { 'kubernetes.io/os': 'linux' }
 const hostname = 'kubernetes.io/hostname'
 
@@ -102,7 +104,10 @@ const knownTypes: readonly KnownType[] = [
     values: current => twoVariants(word => ({ ...mapOf(current), 'example.com/kabuki': word }))
   },
   { matches: (name, schema) => /pullPolicy$/i.test(name) && isText(schema), values: () => ({ working: ['Always', 'IfNotPresent'] }) },
-  { matches: (name, schema) => /^storageClass(Name)?$/.test(name) && isText(schema), values: () => ({ working: ['standard'] }) },
+  {
+    matches: (name, schema) => /^storageClass(Name)?$/.test(name) && isText(schema),
+    values: () => ({ working: [secondStorageClass, 'standard'] })
+  },
   { matches: (name, schema) => /^serviceAccount(Name)?$/.test(name) && isText(schema), values: () => ({ working: ['default'] }) },
   { matches: (name, schema) => name === 'priorityClassName' && isText(schema), values: () => ({ working: ['system-cluster-critical'] }) },
   {

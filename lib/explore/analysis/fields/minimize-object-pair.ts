@@ -37,3 +37,12 @@ export function removePaths(versions: VersionPair, removals: readonly FieldPath[
   const removeFrom = (object: ApiObject): ApiObject => ordered.reduce((rest, path) => withValue(rest, path, undefined), object)
   return [removeFrom(versions[0]), removeFrom(versions[1])]
 }
+
+/** Splits an update into updates that each change one field. A list counts as one field. */
+export function splitByField([first, second]: VersionPair): VersionPair[] {
+  const walk = (a: unknown, b: unknown, path: FieldPath): VersionPair[] => {
+    if (isMap(a) && isMap(b)) return Object.keys({ ...a, ...b }).flatMap(name => walk(childOf(a, name), childOf(b, name), [...path, name]))
+    return deepEqual(a, b) ? [] : [[first, withValue(first, path, b)]]
+  }
+  return walk(first, second, [])
+}

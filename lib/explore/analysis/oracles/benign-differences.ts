@@ -20,7 +20,7 @@ export function isBenign(context: StepContext, difference: StateDifference): boo
   // leave one unset to mark pending work.
   if (actual === timePlaceholder && expected === undefined) return true
   if (expected === timePlaceholder && actual === undefined) return context.unseenStep !== undefined || context.fault === 'drift'
-  if (counterPathPattern.test(path) && /^\d+$/.test(actual ?? '')) return true
+  if (counterPathPattern.test(path) && Number(actual) > Number(expected ?? 0)) return true
   return (path.endsWith('.observedGeneration') && actual === 'current' && expected === 'behind') || isClearedCondition(context, key, path)
 }
 
@@ -101,7 +101,8 @@ function isClaimOfTransientPod({ normalized, phase, step, fault }: StepContext, 
  */
 function isUnneededRetainedObject(context: StepContext, key: string): boolean {
   if (!retainedKindPattern.test(key) && !isOwnedByJob(context, key)) return false
-  if (context.fault === 'drift') return !key.startsWith('PersistentVolumeClaim ')
+  const drifted = context.normalized.run.plan?.child?.resource ?? ''
+  if (context.fault === 'drift') return /^(jobs|controllerrevisions)\./.test(drifted) && !key.startsWith('PersistentVolumeClaim ')
   const [{ normalized, state }] = context.expected.samples
   const unseenStep = normalized.run.steps.find(({ name }) => name === context.unseenStep?.name)
   const objects = state.get(key)?.objects ?? []

@@ -12,8 +12,8 @@ const garbageCollectedReason =
 export const deletionCountsOracle: Oracle = context => {
   const { normalized, phase, step, fault, isFaultStep, isAfterUnseen } = context
   // The counts are not comparable after a `drift` fault, which also affects the dependents of its target, or after the
-  // operator missed a step.
-  if ((fault === 'drift' && isFaultStep) || isAfterUnseen) return []
+  // operator missed a step. Neither explains that the operator itself deletes data.
+  if ((fault === 'drift' && isFaultStep) || isAfterUnseen) return checkLostData(context)
   const baseline = phase === step ? context.expected.samples.map(sample => deletionsIn(sample.normalized, sample.step)) : [[]]
   const deletions = deletionsIn(normalized, phase)
   const keys = new Set([...deletions, ...baseline.flat()].map(({ lifetime }) => lifetime.key))
@@ -40,6 +40,17 @@ const preexisting = (deletions: readonly Deletion[]): ObjectLifetime[] =>
   deletions.flatMap(({ lifetime, isTransient }) => (isTransient ? [] : [lifetime]))
 const transient = (deletions: readonly Deletion[]): ObjectLifetime[] =>
   deletions.flatMap(({ lifetime, isTransient }) => (isTransient ? [lifetime] : []))
+
+function checkLostData(context: StepContext): Symptom[] {
+  const { normalized, phase, step, unseenStep, expected } = context
+  const [{ normalized: reference, state }] = expected.samples
+  const steps = reference.run.steps.filter(({ name }) => name === step.name || name === unseenStep?.name)
+  const isKept = (key: string): boolean => state.has(key) && !steps.some(item => reference.deletedIn(item).some(other => other.key === key))
+  return normalized
+    .deletedIn(phase)
+    .filter(({ kind, key, deletion }) => kind === 'PersistentVolumeClaim' && deletion !== undefined && isKept(key))
+    .flatMap(lifetime => checkTooManyDeletions(context, lifetime.key, [{ lifetime, isTransient: false }], [[]]))
+}
 
 function checkTooFewDeletions(
   context: StepContext,

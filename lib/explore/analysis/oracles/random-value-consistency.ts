@@ -13,9 +13,13 @@ interface FieldLocation {
 
 export const maskedValuesOracle: Oracle = context => {
   const { reference, normalized, phase, fault, unseenStep } = context
-  if (fault === undefined || fault === 'drift' || unseenStep !== undefined) return []
-  const state = normalized.state(phase)
-  const locations = [...state].flatMap(([key, { objects, fields }]) =>
+  if (fault === undefined || unseenStep !== undefined) return []
+  // A child that is recreated gets new random values, and so do their copies. That explains no new password in another Secret.
+  const isChecked = (key: string): boolean =>
+    fault !== 'drift' ||
+    (key.startsWith('Secret ') && !['secrets', 'services', 'pods'].includes(normalized.run.plan?.child?.resource ?? ''))
+  const state = [...normalized.state(phase)].filter(([key]) => isChecked(key))
+  const locations = state.flatMap(([key, { objects, fields }]) =>
     [...fields]
       .filter(([path, value]) => objects.length === 1 && value.length >= lengthMin && reference.maskedFields.has(`${key} ${path}`))
       // Skip fields that the operator writes at startup, such as a webhook certificate. Each new process may replace them.

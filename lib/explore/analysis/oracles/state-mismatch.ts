@@ -1,5 +1,6 @@
 // Detects a state that differs from the reference: a missing or leftover object, a wrong field or a stuck finalizer.
 
+import type { ApiObject } from '../../../kubernetes/object/index.js'
 import { isExtra, isMissing } from '../differences-from-reference.js'
 import type { NormalizedRun } from '../normalized-run.js'
 import { describeOffendingWrite } from '../offending-write.js'
@@ -13,6 +14,7 @@ export const stateOracle: Oracle = context =>
     .filter(difference => !isBenign(context, difference))
     .map(difference => ({
       mayHeal: true,
+      difference,
       harm: () => describeOffendingWrite(context, difference),
       excuse: noteReasonOf(context, difference),
       ...(difference.path === undefined
@@ -41,9 +43,7 @@ function describeObjectDifference(context: StepContext, difference: StateDiffere
   if (isMissing(difference)) return describe('state', 'missing', `${key} is missing`)
   const { normalized, phase, step } = context
   const objects = normalized.state(phase).get(key)?.objects ?? []
-  const stuck = objects.flatMap(({ metadata }) => (metadata.deletionTimestamp === undefined ? [] : (metadata.finalizers ?? [])))
-  // Ignore built-in finalizers, which only wait for other objects.
-  const customFinalizers = stuck.filter(name => !/^(kubernetes\.io\/|foregroundDeletion$|orphan$)/.test(name))
+  const customFinalizers = stuckFinalizersOf(objects)
   if (customFinalizers.length > 0)
     return { ...describe('finalizer', 'stuck', `${key} is never deleted: finalizer ${customFinalizers[0]} is stuck`), rank: 'finalizer' }
   if (normalized.recreatedIn(phase).some(lifetime => lifetime.key === key))
@@ -51,6 +51,12 @@ function describeObjectDifference(context: StepContext, difference: StateDiffere
   if (step.role === 'delete') return describe('left-over', 'extra', `${key} is left over`)
   return describe('state', 'extra', expected === '0' ? `${key} should not exist` : `Duplicate ${key}`)
 }
+
+/** Built-in finalizers are left out, because they only wait for other objects. */
+export const stuckFinalizersOf = (objects: readonly ApiObject[]): string[] =>
+  objects
+    .flatMap(({ metadata }) => (metadata.deletionTimestamp === undefined ? [] : (metadata.finalizers ?? [])))
+    .filter(name => !/^(kubernetes\.io\/|foregroundDeletion$|orphan$)/.test(name))
 
 function describeFieldDifference(context: StepContext, difference: StateDifference, path: string): SymptomDescription {
   const { key, actual } = difference

@@ -3,6 +3,7 @@
 
 import { isMissing } from '../differences-from-reference.js'
 import type { Oracle } from '../oracle.js'
+import { symptomId } from '../oracle.js'
 import { qualifiedResourceOf } from '../request-classification.js'
 import { isBenign } from './benign-differences.js'
 
@@ -29,7 +30,8 @@ export const driftOracle: Oracle = context => {
   const noteReason = isRestoreIntended
     ? undefined
     : 'This may be intended: it does not watch its children, or a restart does not restore it either.'
-  return [
-    { oracle: 'state', id: isDeleted ? 'not-restored' : 'not-reverted', rank: 'deaf', title, line, mayHeal: true, excuse: noteReason }
-  ]
+  const category = isDeleted ? 'not-restored' : 'not-reverted'
+  // Each kind of child needs its own watch.
+  const ids = { id: symptomId(category, child.resource), formerIds: [category] }
+  return [{ oracle: 'state', ...ids, rank: 'deaf', title, line, mayHeal: true, excuse: noteReason, difference: unrestored }]
 }

@@ -1,53 +1,103 @@
-// Turns the verdicts of update plans into findings and notes.
+// Merges the results of update plans into findings and notes. Two symptoms share a finding only if the runs suggest one cause.
 
-import { firstLines, formatCount } from '../../../runtime/std/index.js'
-import type { Finding, ReproductionCount } from '../findings.js'
+import { addToMultimap, firstLines, formatCount } from '../../../runtime/std/index.js'
+import type { Finding } from '../findings.js'
 import type { StateDifference } from '../oracle.js'
 import type { UpdateSymptom } from './update-versus-fresh-diff.js'
 import { isBugSymptom, type UpdateVerdict } from './update-versus-fresh-verdict.js'
 
-export type SpecChange = NonNullable<Finding['change']>
-
-/** A group of update plans whose symptoms have the same cause. */
-export interface UpdateCase {
-  readonly change: SpecChange
+/** What one update showed. */
+export interface UpdateObservation {
+  readonly change: NonNullable<Finding['change']>
+  readonly isOneField: boolean
   readonly verdict: UpdateVerdict
+  /** `finding` means that the symptoms occurred twice, and `note` that they did not occur again. */
   readonly status: Finding['verdict']
-  readonly repeats: ReproductionCount
-  /** Maps the id of each other plan in the group to the id of its leading symptom. */
-  readonly others: ReadonlyMap<string, string>
   readonly manifests?: Finding['manifests']
 }
 
-const linesMax = 8
+interface Sighting {
+  readonly observation: UpdateObservation
+  readonly symptom: UpdateSymptom
+}
 
-export function findingOfCase({ change, verdict, status, repeats, others, manifests }: UpdateCase): Finding {
-  const lead = verdict.symptoms[0] as UpdateSymptom
-  const lines = [...new Set(verdict.symptoms.filter(symptom => isBugSymptom(symptom) === isBugSymptom(lead)).map(({ line }) => line))]
-  const withNotePrefix = (id: string): string => (status === 'note' ? `note:${id}` : id)
+const linesMax = 8
+const workloadKindPattern = /^(Pod|Deployment|StatefulSet|DaemonSet) /
+
+/** `updatedKeys` has the objects that the operator changed in any update. If it never changes one, that is one bug for all its fields. */
+export const causeOf = (symptom: UpdateSymptom, updatedKeys: ReadonlySet<string>): string =>
+  isNeverUpdated(symptom, updatedKeys) ? `never updated ${symptom.difference?.key}` : symptom.cause
+
+const isNeverUpdated = ({ oracle, difference, isImmutable }: UpdateSymptom, updatedKeys: ReadonlySet<string>): boolean =>
+  oracle === 'update' && !isImmutable && difference?.path !== undefined && !updatedKeys.has(difference.key)
+
+export function mergeUpdateFindings(observations: readonly UpdateObservation[], updatedKeys: ReadonlySet<string>): Finding[] {
+  const [bugs, notes] = [new Map<string, Sighting[]>(), new Map<string, Sighting[]>()]
+  const causesById = new Map<string, string>() // An id keeps its first cause, so that no two findings have the same id.
+  for (const observation of observations) {
+    const { symptoms } = observation.verdict
+    const bugSymptoms = observation.status === 'note' ? [] : symptoms.filter(isBugSymptom)
+    for (const symptom of bugSymptoms) {
+      if (!causesById.has(symptom.id)) causesById.set(symptom.id, causeOf(symptom, updatedKeys))
+      addToMultimap(bugs, causesById.get(symptom.id) as string, { observation, symptom })
+    }
+    if (bugSymptoms.length === 0) for (const symptom of symptoms) addToMultimap(notes, symptoms[0]?.cause ?? '', { observation, symptom })
+  }
+  // Objects of one kind that go wrong in exactly the same updates are built by the same code.
+  const groups = new Map<string, Sighting[][]>()
+  for (const [cause, sightings] of bugs) {
+    const { observation, symptom } = sightings[0] as Sighting
+    const updates = [...new Set(sightings.map(item => observations.indexOf(item.observation)))]
+    const { key, path } = symptom.difference ?? {}
+    const scope = observation.isOneField ? '' : (path ?? key)
+    addToMultimap(groups, key === undefined ? cause : `${updates} ${key.split(' ')[0]} ${scope}`, sightings)
+  }
+  return [
+    ...[...groups.values()].map(group => findingOf(group.flat(), updatedKeys)),
+    ...[...notes.values()].map(sightings => noteOf(findingOf(sightings, updatedKeys), sightings[0]?.symptom.excuse))
+  ]
+}
+
+function findingOf(sightings: readonly Sighting[], updatedKeys: ReadonlySet<string>): Finding {
+  const { observation, symptom: lead } = sightings.find(item => item.observation.status === 'finding') ?? (sightings[0] as Sighting)
+  const { change, verdict, status, manifests } = observation
+  const distinct = (select: (sighting: Sighting) => string | readonly string[]): string[] => [...new Set(sightings.flatMap(select))]
+  const lines = distinct(item => (item.observation === observation ? item.symptom.line : []))
+  const times = status === 'finding' ? 2 : 1
   return {
-    ...{ id: withNotePrefix(lead.id), ids: [...new Set([lead.id, ...others.values()])].map(withNotePrefix), verdict: status },
-    ...{
-      oracle: lead.oracle,
-      title: lead.title,
-      step: verdict.step,
-      lines: lines.length <= linesMax ? lines : firstLines(lines, linesMax - 1)
-    },
+    ...{ id: lead.id, ids: distinct(({ symptom }) => symptom.id), formerIds: distinct(({ symptom }) => symptom.formerIds ?? []) },
+    ...{ verdict: status, oracle: lead.oracle, title: lead.title, step: verdict.step, run: verdict.run, change },
+    lines: lines.length <= linesMax ? lines : firstLines(lines, linesMax - 1),
     ...(lead.harm !== undefined && { harm: lead.harm }),
-    ...(status === 'note' && { why: lead.excuse ?? 'It did not happen again when the run was repeated.' }),
     ...(manifests !== undefined && { manifests }),
-    ...{ change, withFault: { times: 0, of: 0 }, withoutFault: repeats, otherPlans: [...others.keys()], run: verdict.run }
+    ...{ withFault: { times: 0, of: 0 }, withoutFault: { times, of: times } },
+    otherPlans: distinct(item => item.observation.change.id).filter(id => id !== change.id),
+    mayNeedApplication: isNeverUpdated(lead, updatedKeys) && workloadKindPattern.test(lead.difference?.key ?? '')
   }
 }
 
-/** Creates a note that lists the fields for which no tried value had any effect. */
-export function noEffectNote(fields: readonly string[], { run, step }: UpdateVerdict): Finding {
+const noteOf = (finding: Finding, why = 'It did not happen again when the run was repeated.'): Finding => ({
+  ...finding,
+  ...{ id: `note:${finding.id}`, ids: finding.ids.map(id => `note:${id}`), verdict: 'note', why }
+})
+
+const fieldNotes = {
+  'no-effect': {
+    title: 'changed nothing',
+    why: 'The operator may ignore such a field. It may also need another field, or reach only the application.'
+  },
+  'not-working': {
+    title: 'did not work from a fresh start',
+    why: 'A pod did not become ready, or the operator failed. That is a bug, unless the value needs something that the steps lack.'
+  }
+}
+
+export function fieldsNote(kind: keyof typeof fieldNotes, fields: readonly string[], { run, step }: UpdateVerdict): Finding {
   const none = { times: 0, of: 0 }
   return {
-    ...{ id: 'note:no-effect', ids: ['note:no-effect'], verdict: 'note', oracle: 'update', step, lines: fields },
-    title: `${formatCount(fields.length, 'field')} changed nothing: ${firstLines(fields, linesMax).join(', ')}`,
-    why: 'Such a field may need another field, or reach only the application.',
-    ...{ withFault: none, withoutFault: none, otherPlans: [], run }
+    ...{ id: `note:${kind}`, ids: [`note:${kind}`], verdict: 'note', oracle: 'update', step, lines: fields },
+    title: `${formatCount(fields.length, 'field')} ${fieldNotes[kind].title}: ${fields.join(', ')}`,
+    ...{ why: fieldNotes[kind].why, withFault: none, withoutFault: none, otherPlans: [], run }
   }
 }
 

@@ -2,30 +2,30 @@
 //
 // The two may differ in their history, such as the time of the last restart. They must not differ in what the spec asks for.
 
-import { type ApiObject, controllerOf } from '../../../kubernetes/object/index.js'
-import { differencesOf, isExtra } from '../differences-from-reference.js'
-import type { Reference, StepSample } from '../fault-free-reference.js'
-import { timePlaceholder } from '../name-normalizer.js'
-import { isProgressField } from '../normalized-state.js'
+import { controllerOf } from '../../../kubernetes/object/index.js'
+import { isExtra } from '../differences-from-reference.js'
+import type { Reference } from '../fault-free-reference.js'
 import { describeFailingRequest } from '../offending-write.js'
 import { type StateDifference, symptomId } from '../oracle.js'
 import { formatDifference } from '../oracles/state-mismatch.js'
-import { errorTextPattern, findNewStatusError, isUserObject, lastRejectedRequest, userObjectsIn } from './check-whether-spec-works.js'
-import { isImmutableField, retentionReasonOf } from './immutable-fields.js'
-
-export interface UpdateComparison {
-  readonly updated: StepSample
-  /** The results of runs that started directly with the new spec. Values that differ between them are masked. */
-  readonly fresh: readonly [StepSample, ...StepSample[]]
-  /** The state for the spec before the update. */
-  readonly previous: StepSample
-  /** True if the spec before the update could not work, so that the update should repair the state. */
-  readonly isRecovery: boolean
-}
+import { findRejection, isUpdateArtifact, noteReasonOf } from './benign-update-differences.js'
+import { lastRejectedRequest } from './check-whether-spec-works.js'
+import { isImmutableField } from './immutable-fields.js'
+import {
+  differencesFromFreshStart,
+  inMetadata,
+  isStale,
+  layerOf,
+  layers,
+  mayBeDigest,
+  objectOf,
+  type UpdateComparison
+} from './update-comparison.js'
 
 export interface UpdateSymptom {
   readonly oracle: 'update' | 'recovery' | 'crash' | 'restless'
   readonly id: string
+  readonly formerIds?: readonly string[] | undefined
   /** Identifies the underlying bug. Symptoms with the same cause are merged into one finding. */
   readonly cause: string
   readonly title: string
@@ -34,111 +34,83 @@ export interface UpdateSymptom {
   /** If set, the symptom is reported as a note instead of a finding, and this text explains why. */
   readonly excuse?: string | undefined
   readonly difference?: StateDifference
+  readonly isImmutable?: boolean
 }
 
-const inMetadata = /\.metadata\.(labels|annotations)\./
-const inAnnotations = /\.metadata\.annotations\./
-
-/** Returns the symptoms, most significant first. */
-export function findUpdateSymptoms(reference: Reference, comparison: UpdateComparison): UpdateSymptom[] {
-  const { updated, fresh, previous } = comparison
-  const all = differencesFromFreshStart(reference, fresh, updated).filter(difference => !isUpdateArtifact(comparison, difference))
-  const levels = all.map(difference => levelOf(comparison, difference))
-  const level = Math.min(...levels)
-  // Report only the differences closest to the spec. Pods derive from their template, and statuses derive from both.
-  const differences = all.filter((_, index) => levels[index] === level).sort((a, b) => sortOrderOf(a) - sortOrderOf(b))
-  const statusError = findNewStatusError(updated, fresh[0], previous)
-  const isBlocked =
-    lastRejectedRequest(updated) !== undefined && differences.some(item => isImmutableField(objectOf(comparison, item), item))
-  const sharedNoteReason =
-    (level === 0 && 'The API server or the operator stored another spec than it does for a new object.') ||
-    (statusError !== undefined && `The status explains it: ${statusError}`) ||
-    (isBlocked && 'Kubernetes does not allow this change to an existing object.') ||
-    undefined
-  const symptoms = differences.map(item => ({ ...symptomOf(comparison, item), excuse: sharedNoteReason ?? noteReasonOf(comparison, item) }))
-  return symptoms.sort((a, b) => Number(a.excuse !== undefined) - Number(b.excuse !== undefined))
+export interface UpdateDiff {
+  /** The most significant symptom comes first. */
+  readonly symptoms: readonly UpdateSymptom[]
+  /** The differences that a rule excused, with or without a note, each as `key path`. */
+  readonly excused?: readonly string[]
+  /** True if the update stored another spec than a fresh start does. */
+  readonly hasOtherSpec?: boolean
+  /** True if the operator or the API rejected the update, so that it shows nothing about the other fields that it changes. */
+  readonly isRejected?: boolean
 }
 
-export function differencesFromFreshStart(
-  reference: Reference,
-  fresh: UpdateComparison['fresh'],
-  { state }: StepSample
-): StateDifference[] {
-  const isOptional = (field: string): boolean => [...reference.steps.values()].some(expected => expected.isOptional(field))
-  return differencesOf(reference, { samples: fresh, isOptional }, state).filter(item =>
-    fresh.every(sample => valueIn(sample, item) === item.expected)
-  )
-}
+type DifferenceSymptom = UpdateSymptom & { readonly difference: StateDifference }
 
-export const valueIn = ({ state }: StepSample, { key, path }: StateDifference): string | undefined =>
-  path === undefined ? String(state.get(key)?.objects.length ?? 0) : state.get(key)?.fields.get(path)
-
-const objectOf = ({ updated, fresh }: UpdateComparison, { key }: StateDifference): ApiObject =>
-  (updated.state.get(key) ?? fresh[0].state.get(key))?.objects[0] as ApiObject
-
-/** Whether the difference only records that an update took place. */
-function isUpdateArtifact(comparison: UpdateComparison, difference: StateDifference): boolean {
-  const { path, expected, actual } = difference
-  const isStale = actual === valueIn(comparison.previous, difference)
-  if (objectOf(comparison, difference).kind === 'ControllerRevision') return true
-  if (path === undefined) return false
-  if (path.startsWith('.status')) {
-    if (expected === undefined) return !(actual === 'True' && errorTextPattern.test(path))
-    return !isProgressField(path, expected) || (expected === 'False' && actual === undefined)
+export function diffUpdate(reference: Reference, input: UpdateComparison): UpdateDiff {
+  const all = differencesFromFreshStart(reference, input.fresh, input.updated)
+  const differences = all.filter(item => !isUpdateArtifact(input, item)).sort((a, b) => sortOrderOf(a) - sortOrderOf(b))
+  const hasOtherSpec = differences.some(item => layerOf(input, item) === 'spec')
+  const comparison = hasOtherSpec ? input : { ...input, storedFresh: undefined }
+  const rejection = findRejection(comparison)
+  const isWriteRejected = lastRejectedRequest(comparison.updated) !== undefined
+  const symptoms: DifferenceSymptom[] = []
+  for (const layer of layers) {
+    // Pods derive from their template, and statuses derive from both. So a bug explains the later layers.
+    if (symptoms.some(({ excuse }) => excuse === undefined)) break
+    const earlier = symptoms.filter(({ difference }) => layerOf(comparison, difference) !== 'spec')
+    const own = differences
+      .filter(item => layerOf(comparison, item) === layer && !earlier.some(({ difference }) => followsFrom(comparison, item, difference)))
+      .map(item => ({ ...symptomOf(comparison, item), excuse: noteReasonOf(comparison, item, rejection) }))
+    symptoms.push(...own.map(symptom => withSharedCause(symptom, own, isWriteRejected)))
   }
-  const values = [expected, actual].filter(value => value !== undefined)
-  if (values.every(value => value.includes(timePlaceholder))) return true
-  return inMetadata.test(path) && (!isStale || (inAnnotations.test(path) && values.every(value => /^\d+$/.test(value))))
+  const excused = [...all.filter(item => !differences.includes(item)), ...symptoms.flatMap(item => (item.excuse ? item.difference : []))]
+  return {
+    symptoms: symptoms.sort((a, b) => Number(a.excuse !== undefined) - Number(b.excuse !== undefined)),
+    excused: excused.map(({ key, path = '' }) => `${key} ${path}`.trim()),
+    hasOtherSpec,
+    isRejected: rejection !== undefined || isWriteRejected
+  }
 }
 
-/**
- * Returns 0 for the user's own spec, 1 for what the operator writes, 2 for what Kubernetes derives from that (including
- * the statuses of children), and 3 for the status of the user's object.
- */
-function levelOf(comparison: UpdateComparison, difference: StateDifference): number {
-  const { key, path } = difference
-  const { normalized } = comparison.updated.state.has(key) ? comparison.updated : comparison.fresh[0]
-  const object = objectOf(comparison, difference)
-  if (isUserObject(normalized, object) && path !== undefined) return path.startsWith('.status') ? 3 : path.startsWith('.metadata') ? 1 : 0
-  const isDerived =
-    normalized.lifetimeOf(object)?.creation === undefined && (controllerOf(object) !== undefined || retentionReasonOf(object) !== undefined)
-  return isDerived || path?.startsWith('.status') ? 2 : 1
+/** Whether a difference only repeats one from an earlier layer: it has the same values, or its object belongs to the other. */
+function followsFrom(comparison: UpdateComparison, difference: StateDifference, earlier: StateDifference): boolean {
+  if (difference.path !== undefined) return difference.expected === earlier.expected && difference.actual === earlier.actual
+  const [name = '', earlierName = ''] = [difference, earlier].map(item => objectOf(comparison, item).metadata.name)
+  return name.includes(earlierName) && (earlier.path?.startsWith('.spec.volumeClaimTemplates') ?? true)
 }
+
+/** A digest differs because its object does, and one immutable field makes the API reject the whole write. */
+function withSharedCause(symptom: DifferenceSymptom, all: readonly DifferenceSymptom[], isWriteRejected: boolean): DifferenceSymptom {
+  const siblings = all.filter(({ difference }) => difference.key === symptom.difference.key && !mayBeDigest(difference))
+  const isDigest = mayBeDigest(symptom.difference) && (symptom.difference.actual?.length ?? 0) >= digestLengthMin
+  const lead = siblings.find(({ isImmutable }) => isImmutable && isWriteRejected) ?? (isDigest ? siblings[0] : undefined)
+  if (lead === undefined || symptom.excuse !== undefined) return symptom
+  return { ...lead, line: symptom.line, difference: symptom.difference }
+}
+
+const digestLengthMin = 8
 
 /** Sorts missing or extra objects before field differences, and workloads before their pods. */
 const sortOrderOf = ({ key, path }: StateDifference): number =>
   (key.startsWith('Pod ') ? 4 : 0) + (path === undefined ? 0 : inMetadata.test(path) ? 2 : 1)
 
-function noteReasonOf(comparison: UpdateComparison, difference: StateDifference): string | undefined {
-  const { path, expected, actual } = difference
-  const object = objectOf(comparison, difference)
-  if (path === undefined) {
-    if (!isExtra(difference)) return undefined
-    const isNew = expected === '0' && valueIn(comparison.previous, difference) === '0'
-    return retentionReasonOf(object) ?? (isNew ? 'Only an update creates it, so it may be part of the update.' : undefined)
-  }
-  const isStuck = comparison.isRecovery && object.kind === 'Pod'
-  if (!isStuck && isImmutableField(object, difference)) return 'Kubernetes does not allow this change to an existing object.'
-  // If a fresh start with the old spec has the annotation and one with the new spec does not, the annotation depends on the spec.
-  const isFromFreshStart = expected === undefined && comparison.previous.normalized !== comparison.updated.normalized
-  if (!inAnnotations.test(path) || isFromFreshStart) return undefined
-  const specs = JSON.stringify(
-    [comparison.updated, comparison.previous].flatMap(userObjectsIn).map(item => ({ ...item, status: undefined }))
-  )
-  const isFromSpec = [path.replace(/.*?\.metadata\.annotations\./, ''), expected, actual].some(text => text && specs.includes(text))
-  return isFromSpec ? undefined : 'The annotation does not come from the spec, so it may record how the object began.'
-}
+/** Matches the start of a path up to the field that code usually sets as a whole, such as a container's `resources`. */
+const wholeFieldPattern = /^(\.(spec|template|jobTemplate|metadata|status|\w*[cC]ontainers\[[^\]]*\])(?=\.))*\.(data\..*|\w*)/
 
-function symptomOf(comparison: UpdateComparison, difference: StateDifference): UpdateSymptom {
-  const { updated, fresh, previous } = comparison
+function symptomOf(comparison: UpdateComparison, difference: StateDifference): DifferenceSymptom {
+  const { updated, fresh } = comparison
   const { key, path, expected, actual } = difference
+  const object = objectOf(comparison, difference)
   // A stale `observedGeneration` is reported as the same bug for every kind of update.
   const isUnobserved = path?.endsWith('.observedGeneration') === true
   const isRecovery = comparison.isRecovery && !isUnobserved
-  const isStale = isUnobserved || actual === valueIn(previous, difference)
+  const isIgnored = isUnobserved || isStale(comparison, difference)
   const isLeftBehind = path === undefined ? isExtra(difference) : expected === undefined
-  const category = isRecovery ? 'unrecovered' : isLeftBehind ? 'left-behind' : isStale ? 'not-applied' : 'misapplied'
-  const id = path === undefined ? symptomId(category, key) : symptomId(category, key, path)
+  const category = isRecovery ? 'unrecovered' : isLeftBehind ? 'left-behind' : isIgnored ? 'not-applied' : 'misapplied'
   const subject = path === undefined ? key : `${key} ${path}`
   const titles = {
     unrecovered: `Going back to a spec that worked does not repair ${key}`,
@@ -146,25 +118,24 @@ function symptomOf(comparison: UpdateComparison, difference: StateDifference): U
     'not-applied': `An update is not applied to ${subject}`,
     misapplied: `An update gives ${subject} the wrong value`
   }
-  const writes = updated.step.requests.filter(({ changes }) =>
-    changes.some(({ revision }) =>
-      updated.step.changes.some(item => item.revision === revision && updated.normalized.names.key(item.object) === key)
-    )
-  )
-  const isRolloutStuck = isRecovery && controllerOf(objectOf(comparison, difference))?.kind === 'StatefulSet'
+  const isImmutable = !isRecovery && isImmutableField(object, difference)
+  const isRolloutStuck = isRecovery && controllerOf(object)?.kind === 'StatefulSet'
+  const harm = isRolloutStuck
+    ? 'A StatefulSet does not replace a pod that is not ready, and the operator does not delete the pod.'
+    : isImmutable && 'Kubernetes cannot change this field. No validation rejects the update, and no status or Event says so.'
+  const cause =
+    isRecovery || path === undefined ? symptomId(category, key) : symptomId('field', key, wholeFieldPattern.exec(path)?.[0] ?? path)
   return {
     oracle: isRecovery ? 'recovery' : 'update',
-    id,
-    // If the operator never writes the object, that is a single bug, regardless of how many fields differ.
-    cause: isRecovery || writes.length === 0 ? symptomId(category, key) : id,
+    id: path === undefined ? symptomId(category, key) : symptomId(category, key, path),
+    cause: isRolloutStuck ? 'stuck rollout' : cause,
     title: titles[category],
     line:
       path === undefined
         ? `${key}: found ${actual}, expected ${expected}`
         : formatDifference(difference, updated.normalized, fresh[0].normalized),
-    harm:
-      describeFailingRequest(updated.normalized, updated.step) ??
-      (isRolloutStuck ? 'A StatefulSet does not replace a pod that is not ready, and the operator does not delete the pod.' : undefined),
+    harm: describeFailingRequest(updated.normalized, updated.step) ?? (harm || undefined),
+    isImmutable,
     difference
   }
 }

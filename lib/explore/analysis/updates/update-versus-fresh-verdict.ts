@@ -1,12 +1,13 @@
 // Evaluates the runs of an update plan. One run reaches a spec through an update, and another starts directly with that spec.
 
+import type { ApiObject } from '../../../kubernetes/object/index.js'
 import { normalizeRun, type Reference, type StepSample } from '../fault-free-reference.js'
-import { symptomId } from '../oracle.js'
 import { findCrashSymptoms } from '../oracles/crash.js'
 import { unsettledSymptom } from '../oracles/unfinished-step.js'
 import type { RecordedRun } from '../recorded-run.js'
-import { isSpecBroken, isUserObject, mayHaveGivenUp } from './check-whether-spec-works.js'
-import { differencesFromFreshStart, findUpdateSymptoms, type UpdateSymptom } from './update-versus-fresh-diff.js'
+import { isSpecBroken, mayHaveGivenUp, userObjectsIn } from './check-whether-spec-works.js'
+import { hasEffect } from './field-effects.js'
+import { diffUpdate, type UpdateDiff, type UpdateSymptom } from './update-versus-fresh-diff.js'
 
 export interface UpdateSteps {
   /** The step that applies the update. It is never the first. */
@@ -16,18 +17,21 @@ export interface UpdateSteps {
   /** The last step of the fresh run. */
   readonly fresh: string
   readonly isGuess?: boolean
-  /** True if the new spec pauses the operator. The updated run may then keep objects that a fresh start never creates. */
+  /** True if the new spec may pause the operator. The updated run may then keep objects that a fresh start never creates. */
   readonly isPausing?: boolean
 }
 
 export interface UpdateRuns {
   readonly fresh: readonly RecordedRun[]
-  readonly updated?: RecordedRun
+  readonly updated?: RecordedRun | undefined
+  /** A fresh start with the old spec. It is needed only if the updated run did not begin with that spec. */
+  readonly oldFresh?: RecordedRun | undefined
+  /** A fresh start with the objects from `storedObjectsOf`. */
+  readonly storedFresh?: RecordedRun | undefined
 }
 
-export interface UpdateVerdict {
-  /** The symptoms of the first step that shows a bug. If no step does, these are the symptoms that are only notes. */
-  readonly symptoms: readonly UpdateSymptom[]
+/** Describes the first step that shows a bug. If no step does, the symptoms are only notes. */
+export interface UpdateVerdict extends UpdateDiff {
   /** The run in which the symptoms occur, at `step`. */
   readonly run: RecordedRun
   readonly step: string
@@ -38,44 +42,60 @@ export interface UpdateVerdict {
   readonly isUnchecked?: boolean
 }
 
-/** Matches the function that called Go's `panic`, in a stack that was logged after recovering from it. */
-const panicCallerPattern = /^panic\(.*\n\t.*\n(?:runtime\..*\n\t.*\n)*(\S+)\(/m
-
 export const isBugSymptom = ({ excuse: noteReason }: UpdateSymptom): boolean => noteReason === undefined
 
 /** Evaluates the runs, which may still be in progress. Without `updated`, only the fresh runs are checked. */
-export function evaluateUpdate(reference: Reference, steps: UpdateSteps, { fresh, updated }: UpdateRuns): UpdateVerdict {
+export function evaluateUpdate(reference: Reference, steps: UpdateSteps, runs: UpdateRuns): UpdateVerdict {
+  const { fresh, updated } = runs
   const latest = fresh.at(-1) as RecordedRun
   const failure = failureIn(reference, latest) ?? (updated && failureIn(reference, updated))
   if (failure !== undefined) return failure
   const [first, ...others] = fresh.flatMap(run => sampleOf(reference, run, steps.fresh) ?? [])
   if (first === undefined) return skippedVerdict(reference, latest)
-  if (updated === undefined) return { symptoms: [], run: latest, step: steps.fresh }
+  const [oldFresh, storedFresh] = [runs.oldFresh, runs.storedFresh].map(run => run && sampleOf(reference, run, run.steps.at(-1)?.name))
+  if (updated === undefined) {
+    const comparison = oldFresh && { hasNoEffect: !hasEffect(reference, oldFresh, first), isUnchecked: isUnusable(steps, first, oldFresh) }
+    return { symptoms: [], run: latest, step: steps.fresh, ...comparison }
+  }
   const updateIndex = updated.steps.findIndex(({ name }) => name === steps.update)
   const [before, after, reverted] = [updated.steps[updateIndex - 1]?.name, steps.update, steps.undo].map(name =>
     sampleOf(reference, updated, name)
   )
   if (before === undefined || after === undefined) return skippedVerdict(reference, updated)
   const isRecovery = isSpecBroken(first, before)
-  const isUnchecked = isRecovery || mayHaveGivenUp(first, before, steps.isGuess === true) || steps.isPausing === true
-  const forward = isUnchecked
-    ? []
-    : findUpdateSymptoms(reference, {
-        updated: after,
-        fresh: [first, ...others],
-        previous: before,
-        isRecovery: isSpecBroken(before, first)
-      })
-  const verdict = { symptoms: forward, run: updated, step: steps.update }
+  const isUnchecked = isUnusable(steps, first, before)
+  const states = { updated: after, fresh: [first, ...others], previous: before, oldFresh: oldFresh ?? before, storedFresh } as const
+  const forward: UpdateDiff = isUnchecked ? { symptoms: [] } : diffUpdate(reference, { ...states, isRecovery: isSpecBroken(before, first) })
+  const verdict = { ...forward, run: updated, step: steps.update }
   if (isUnchecked && steps.undo === undefined) return { ...verdict, skipReason: 'its spec does not work from a fresh start either' }
-  if (forward.some(isBugSymptom) || reverted === undefined) return { ...verdict, isUnchecked }
-  const backward = findUpdateSymptoms(reference, { updated: reverted, fresh: [before], previous: isRecovery ? after : first, isRecovery })
-  if (backward.some(isBugSymptom) || (forward.length === 0 && backward.length > 0))
-    return { ...verdict, symptoms: backward, step: reverted.step.name }
-  return {
-    ...verdict,
-    hasNoEffect: ![first, after].some(candidate => hasEffect(reference, before, candidate)) && after.step.commands.length === 0
-  }
+  if (forward.symptoms.some(isBugSymptom) || reverted === undefined) return { ...verdict, isUnchecked }
+  const previous = isRecovery ? after : first
+  const backward = diffUpdate(reference, { updated: reverted, fresh: [before], previous, oldFresh: first, storedFresh, isRecovery })
+  const excused = [forward, backward].flatMap(diff => diff.excused ?? [])
+  if (backward.symptoms.some(isBugSymptom) || (forward.symptoms.length === 0 && backward.symptoms.length > 0))
+    return { ...verdict, ...backward, excused, step: reverted.step.name }
+  return { ...verdict, excused, hasNoEffect: ![first, after].some(candidate => hasEffect(reference, before, candidate)) }
+}
+
+/** Whether a fresh start with the new spec failed or stopped early, so that an update cannot be compared with it. */
+const isUnusable = ({ isGuess, isPausing }: UpdateSteps, fresh: StepSample, old: StepSample): boolean =>
+  isSpecBroken(fresh, old) || mayHaveGivenUp(fresh, old, isGuess === true || isPausing === true)
+
+/** Returns manifests of the user's objects as they were stored at the verdict's step. */
+export function storedObjectsOf(reference: Reference, { run, step }: UpdateVerdict): ApiObject[] {
+  return userObjectsIn(sampleOf(reference, run, step) as StepSample).map(object => {
+    const { name, namespace, labels } = object.metadata
+    return { ...object, status: undefined, metadata: { name, namespace, labels } } as ApiObject
+  })
+}
+
+/** Returns the keys of the existing objects that the operator changed in a step. */
+export function updatedKeysOf(reference: Reference, run: RecordedRun, step: string): string[] {
+  const normalized = normalizeRun(reference, run)
+  const changes = run.steps.find(({ name }) => name === step)?.changes ?? []
+  return changes.flatMap(({ type, revision, object }) =>
+    type !== 'created' && normalized.requestAtRevision(revision) ? normalized.names.key(object) : []
+  )
 }
 
 /** Whether a run can leave `step`. `hasWaited` means that the operator has been idle for as long as in the reference. */
@@ -94,18 +114,12 @@ function failureIn(reference: Reference, run: RecordedRun): UpdateVerdict | unde
   const normalized = normalizeRun(reference, run)
   const step = run.steps.at(-1)
   if (step === undefined) return undefined
-  const [symptom] = [
-    ...findCrashSymptoms(reference, normalized, step, true),
-    ...(step.isAtRest ? [] : [unsettledSymptom(normalized, step)])
-  ]
-  if (symptom === undefined) return undefined
-  const { id, title, line } = symptom
-  const oracle = symptom.oracle === 'crash' ? 'crash' : 'restless'
-  // Every nil pointer dereference has the same message, so the name of the panicking function is used to distinguish bugs.
-  const functionName =
-    oracle === 'crash' ? panicCallerPattern.exec(run.log.replaceAll('\\n', '\n').replaceAll('\\t', '\t'))?.[1] : undefined
-  const cause = functionName === undefined ? id : symptomId(id, functionName.replace(/.*\//, ''))
-  return { symptoms: [{ oracle, id: cause, cause, title, line, harm: functionName && `panic in ${functionName}` }], run, step: step.name }
+  const crashes = findCrashSymptoms(reference, normalized, step, true)
+  const oracle = crashes.length > 0 ? 'crash' : 'restless'
+  const symptoms = (crashes.length > 0 || step.isAtRest ? crashes : [unsettledSymptom(normalized, step)]).map(
+    ({ id, formerIds, title, line }): UpdateSymptom => ({ oracle, id, formerIds, cause: id, title, line })
+  )
+  return symptoms.length === 0 ? undefined : { symptoms, run, step: step.name }
 }
 
 function skippedVerdict(reference: Reference, run: RecordedRun): UpdateVerdict {
@@ -114,9 +128,3 @@ function skippedVerdict(reference: Reference, run: RecordedRun): UpdateVerdict {
     refusal === undefined ? 'ended in an unexpected state' : `was rejected: ${normalizeRun(reference, run).names.withoutSecrets(refusal)}`
   return { symptoms: [], run, step: name, skipReason: `step ${name} ${reason}` }
 }
-
-/** Returns whether the update changed anything other than the spec or metadata of the user's own objects. */
-const hasEffect = (reference: Reference, before: StepSample, after: StepSample): boolean =>
-  differencesFromFreshStart(reference, [before], after).some(
-    ({ key, path }) => path?.startsWith('.status') || !after.state.get(key)?.objects.some(object => isUserObject(after.normalized, object))
-  )

@@ -160,6 +160,7 @@ function planOf(steps: readonly WorkloadStep[], { id, field, sampleObject, edit 
   return {
     ...{ id, field, isNeutral: edit.how === 'empty' || edit.how === 'remove', step: steps.at(-1)?.name ?? '' },
     text: `${formatFieldPath(edit.path)} of ${object.kind} ${object.metadata.name} ${change}`,
+    mayNotWork: flags.isGuess || edit.how === 'break',
     routes: () => routesFor(versions()),
     sample: { versions, schema, routesFor }
   }

@@ -15,6 +15,8 @@ export interface UpdatePlan {
   readonly field?: string
   /** The edit is not expected to have an effect. */
   readonly isNeutral?: boolean
+  /** The value is arbitrary, or is chosen so that pods cannot run. */
+  readonly mayNotWork?: boolean
   routes(): UpdateRoutes
   /** Set if the update changes one custom object. */
   readonly sample?: UpdateSample
@@ -23,6 +25,8 @@ export interface UpdatePlan {
 export interface UpdateRoutes {
   readonly fresh: readonly WorkloadStep[]
   readonly updated: readonly WorkloadStep[]
+  /** A fresh start with the old spec, if `updated` does not begin with one. */
+  readonly oldFresh?: readonly WorkloadStep[]
   readonly steps: UpdateSteps
 }
 
@@ -88,12 +92,14 @@ export function buildUpdatePlans(steps: readonly WorkloadStep[]): UpdatePlan[] {
     const [change, ...others] = changes
     if (change === undefined) return []
     const fresh = freshSteps(updated)
+    const oldFresh = freshSteps(steps.slice(0, at))
+    const afterUpdates = !deepEqual(oldFresh, steps.slice(0, at)) && { oldFresh }
     const sample = { versions: () => change, routesFor: (versions: VersionPair) => routesBetween(updated, versions) }
     return {
       id: `update:${name}`,
       text: `step ${name} updates ${changes.map(([{ kind, metadata }]) => `${kind} ${metadata.name}`).join(', ')}`,
       step: name,
-      routes: () => ({ fresh, updated, steps: { update: name, fresh: fresh.at(-1)?.name ?? '' } }),
+      routes: () => ({ fresh, updated, ...afterUpdates, steps: { update: name, fresh: fresh.at(-1)?.name ?? '' } }),
       ...(others.length === 0 && isCustomResource(change[0]) && { sample })
     }
   })

@@ -5,62 +5,70 @@
 import { formatYaml } from '../../../kubernetes/yaml/index.js'
 import {
   canLeaveStep,
+  causeOf,
   evaluateUpdate,
   type FieldPath,
   type Finding,
-  findingOfCase,
+  fieldsNote,
   findRemovablePaths,
   isBugSymptom,
-  noEffectNote,
+  mergeUpdateFindings,
   type RecordedRun,
   type Reference,
   redactRunSecrets,
   referenceErrorsOf,
   removePaths,
-  type UpdateCase,
+  splitByField,
+  storedObjectsOf,
+  type UpdateObservation,
   type UpdateVerdict,
+  updatedKeysOf,
   usualTimerMsMax
 } from '../../analysis/index.js'
 import type { AnomalyConfirmer } from '../anomaly-confirmation.js'
 import type { JobPriority } from '../cluster-pool.js'
 import type { WorkloadStep } from '../options-progress-and-result.js'
 import type { RunSpec } from '../run-recorder.js'
-import { type UpdatePlan, type UpdateRoutes, type UpdateSample, undoStepName } from './update-plans.js'
+import { freshSteps, type UpdatePlan, type UpdateRoutes, type UpdateSample, undoStepName } from './update-plans.js'
 
 export interface UpdateRunner {
   readonly trials: Pick<AnomalyConfirmer, 'reference' | 'setReferenceErrors'>
   readonly shortTimeoutMs: number
+  readonly excused: Set<string>
   run(spec: () => Omit<RunSpec, 'reference'>, priority: JobPriority): Promise<RecordedRun>
   confirmTimeoutFor(run: RecordedRun): number
+  announceFindings(): void
 }
 
 export interface UpdateAttempt {
   readonly verdict: UpdateVerdict
   readonly fresh: RecordedRun
+  readonly oldFresh?: RecordedRun | undefined
   readonly ms: number
 }
 
-interface OpenCase extends UpdateCase {
-  status: UpdateCase['status']
-  manifests?: NonNullable<UpdateCase['manifests']>
-  readonly others: Map<string, string>
-  confirming?: Promise<unknown>
-}
+type OpenObservation = { -readonly [Field in keyof UpdateObservation]: UpdateObservation[Field] }
 
 const shrinkAttemptsMax = 8
+const splitFieldsMax = 16
 
 export class UpdateTrials {
   anomalyCount = 0
   confirming = 0
   readonly #runner: UpdateRunner
   readonly #userSteps: readonly WorkloadStep[]
-  /** The cases found so far, keyed by cause. */
-  readonly #cases = new Map<string, OpenCase>()
-  /** Maps the id of each symptom to its cause. */
-  readonly #causes = new Map<string, string>()
+  readonly #observations: OpenObservation[] = []
+  /** The confirmations in progress, by cause. */
+  readonly #confirmations = new Map<string, Promise<unknown>>()
+  /** The objects that the operator changed in any update. */
+  readonly #updatedKeys = new Set<string>()
   /** For each field that was tried, whether any value had an effect. */
   readonly #effects = new Map<string, boolean>()
+  readonly #notWorking = new Set<string>()
   #withoutEffect: UpdateVerdict | undefined
+  #firstNotWorking: UpdateVerdict | undefined
+  /** A fresh start with the user's own objects. */
+  #sampleRun: Promise<RecordedRun> | undefined
 
   constructor(runner: UpdateRunner, userSteps: readonly WorkloadStep[]) {
     this.#runner = runner
@@ -68,111 +76,98 @@ export class UpdateTrials {
   }
 
   get findings(): Finding[] {
-    const fields = [...this.#effects].flatMap(([field, hasEffect]) => (hasEffect ? [] : field))
-    const note = fields.length > 0 && this.#withoutEffect !== undefined ? [noEffectNote(fields, this.#withoutEffect)] : []
-    return [...[...this.#cases.values()].map(findingOfCase), ...note]
+    const fields = [...this.#effects].flatMap(([field, hasEffect]) => (hasEffect ? [] : field)).sort()
+    return [
+      ...mergeUpdateFindings(this.#observations, this.#updatedKeys),
+      ...(fields.length > 0 && this.#withoutEffect ? [fieldsNote('no-effect', fields, this.#withoutEffect)] : []),
+      ...(this.#firstNotWorking ? [fieldsNote('not-working', [...this.#notWorking].sort(), this.#firstNotWorking)] : [])
+    ]
   }
 
   async runPlan(plan: UpdatePlan): Promise<UpdateAttempt> {
-    // The reference has already run the user's own updates.
-    const attempt = await this.#attempt(plan.routes(), 'in-turn', plan.field === undefined ? this.#reference.runs[0] : undefined)
+    const routes = plan.routes()
+    const attempt = await (plan.field === undefined ? this.#attemptStep(routes) : this.#attemptField(plan, plan.field, routes))
     const { verdict } = attempt
     if (plan.field === undefined) this.#runner.trials.setReferenceErrors(plan.step, referenceErrorsOf(verdict))
-    else if (verdict.skipReason === undefined && !(plan.isNeutral && verdict.hasNoEffect))
-      this.#effects.set(plan.field, this.#effects.get(plan.field) === true || !verdict.hasNoEffect)
-    if (verdict.hasNoEffect) this.#withoutEffect ??= verdict
+    for (const key of updatedKeysOf(this.#reference, verdict.run, routes.steps.update)) this.#updatedKeys.add(key)
     return attempt
   }
 
-  /** Confirms the attempt's symptoms. Resolves to whether the attempt showed a suspected bug or a new note. */
+  /** Confirms the attempt's symptoms. Resolves to whether the attempt showed a suspected bug. */
   async confirmAnomalies(plan: UpdatePlan, first: UpdateAttempt): Promise<boolean> {
-    const [mainSymptom] = first.verdict.symptoms
-    if (mainSymptom === undefined) return false
-    if (!isBugSymptom(mainSymptom)) return this.#recordCase(plan, first.verdict, 'note', 1) !== undefined
-    this.anomalyCount++
-    const cause = this.#causeOf(mainSymptom)
-    for (let leader = this.#cases.get(cause); leader !== undefined; leader = this.#cases.get(cause)) {
-      leader.others.set(plan.id, mainSymptom.id)
-      if (leader.status === 'finding') return true
-      await leader.confirming
-    }
-    const open = this.#recordCase(plan, first.verdict, 'unconfirmed', 1) as OpenCase
-    this.confirming++
-    const confirming = this.#confirm(plan, first, cause, open).finally(() => this.confirming--)
-    open.confirming = confirming
-    const confirmed = await confirming
-    if (confirmed !== undefined && plan.sample !== undefined) await this.#shrink(plan.sample, confirmed)
-    return true
+    const { sample } = plan
+    // One rejected field must not excuse the others that the same step changes, so each is tried alone.
+    const pairs = sample && plan.field === undefined && first.verdict.isRejected ? splitByField(sample.versions()) : []
+    const parts = (pairs.length > 1 ? pairs.slice(0, splitFieldsMax) : []).map(async pair => {
+      const { routesFor } = sample as UpdateSample
+      const part = { ...plan, routes: () => routesFor(pair), sample: { routesFor, versions: () => pair } }
+      return this.#observe(part, await this.#attempt(part.routes(), 'in-turn'))
+    })
+    return (await Promise.all([this.#observe(plan, first), ...parts])).includes(true)
   }
 
   get #reference(): Reference {
     return this.#runner.trials.reference
   }
 
-  /** A symptom keeps the cause that it had first, so that no two findings have the same id. */
-  #causeOf({ id, cause }: UpdateVerdict['symptoms'][number]): string {
-    if (!this.#causes.has(id)) this.#causes.set(id, cause)
-    return this.#causes.get(id) as string
+  async #observe(plan: UpdatePlan, first: UpdateAttempt): Promise<boolean> {
+    const { verdict } = first
+    for (const difference of verdict.excused ?? []) this.#runner.excused.add(difference)
+    if (verdict.symptoms.length === 0) return false
+    const change = { id: plan.id, text: verdict.step === undoStepName ? `${plan.text}, and then changed back` : plan.text }
+    const observation: OpenObservation = { change, verdict, status: 'unconfirmed', isOneField: plan.field !== undefined }
+    this.#observations.push(observation)
+    const bugs = verdict.symptoms.filter(isBugSymptom)
+    if (bugs.length === 0) return false
+    this.anomalyCount++
+    const pending = () => bugs.flatMap(({ cause }) => this.#confirmations.get(cause) ?? [])
+    while (pending().length > 0) await Promise.all(pending())
+    const confirmed = this.#observations.flatMap(item => (item.status === 'finding' ? item.verdict.symptoms : []))
+    const isKnown = (select: (symptom: (typeof bugs)[number]) => string): boolean =>
+      bugs.every(bug => confirmed.some(other => select(other) === select(bug)))
+    if (isKnown(({ cause }) => cause)) return true
+    // So far, the symptoms belong to another finding. That changes if a later plan updates their object.
+    const isMerged = isKnown(symptom => causeOf(symptom, this.#updatedKeys))
+    this.confirming++
+    const confirmation = this.#confirm(plan, first, observation, isMerged ? 'last' : 'first').finally(() => {
+      this.confirming--
+      for (const { cause } of bugs) this.#confirmations.delete(cause)
+    })
+    if (!isMerged) for (const { cause } of bugs) this.#confirmations.set(cause, confirmation)
+    await confirmation
+    if (observation.status !== 'finding' || plan.sample === undefined) return true
+    this.#runner.announceFindings()
+    await this.#shrink(plan.sample, observation, isMerged ? 0 : shrinkAttemptsMax)
+    return true
   }
 
-  /**
-   * Records the verdict as a case and returns it. Returns undefined if the verdict has no symptoms, or if its cause
-   * already has a finding or a note.
-   */
-  #recordCase({ id, text }: UpdatePlan, verdict: UpdateVerdict, status: OpenCase['status'], times: number): OpenCase | undefined {
-    const [mainSymptom] = verdict.symptoms
-    if (mainSymptom === undefined) return undefined
-    const cause = `${status === 'note' ? 'note ' : ''}${this.#causeOf(mainSymptom)}`
-    const existing = this.#cases.get(cause)
-    existing?.others.set(id, mainSymptom.id)
-    if (existing !== undefined && existing.status !== 'unconfirmed') return undefined
-    const filed = {
-      change: { id, text: verdict.step === undoStepName ? `${text}, and then changed back` : text },
-      verdict,
-      status,
-      repeats: { times, of: times },
-      others: new Map<string, string>()
-    }
-    this.#cases.set(cause, filed)
-    return filed
-  }
-
-  /**
-   * Repeats both runs with a long timeout, because the fresh run may also have ended too early. Resolves to the case if
-   * it is a new finding.
-   */
-  async #confirm(plan: UpdatePlan, first: UpdateAttempt, cause: string, open: OpenCase): Promise<OpenCase | undefined> {
+  /** Repeats both runs with a long timeout, because the fresh run may also have ended too early. */
+  async #confirm(plan: UpdatePlan, first: UpdateAttempt, observation: OpenObservation, priority: JobPriority): Promise<void> {
     const routes = plan.routes()
     const patienceMs = this.#runner.confirmTimeoutFor(first.verdict.run)
     const isFreshWrong = first.verdict.run === first.fresh
-    const [secondFresh, updated] = await Promise.all([
-      this.#runFresh(routes, 'first', first.verdict.symptoms[0]?.difference && Math.min(patienceMs, usualTimerMsMax)),
-      isFreshWrong ? undefined : this.#runUpdated(routes, first.fresh, patienceMs)
+    const stored = first.verdict.hasOtherSpec ? freshSteps(routes.fresh, ...storedObjectsOf(this.#reference, first.verdict)) : undefined
+    const [secondFresh, updated, storedFresh] = await Promise.all([
+      this.#runFresh(routes.fresh, priority, first.verdict.symptoms[0]?.difference && Math.min(patienceMs, usualTimerMsMax)),
+      isFreshWrong ? undefined : this.#runUpdated(routes, first.fresh, priority, patienceMs),
+      stored && this.#runFresh(stored, priority)
     ])
-    const verdictWith = (run: RecordedRun | undefined): UpdateVerdict =>
-      evaluateUpdate(this.#reference, routes.steps, { fresh: [first.fresh, secondFresh], ...(run && { updated: run }) })
-    const verdict = verdictWith(updated)
-    const before = isFreshWrong ? first.verdict : verdictWith(first.verdict.run)
+    const runs = { fresh: [first.fresh, secondFresh], oldFresh: first.oldFresh, storedFresh }
+    const verdict = evaluateUpdate(this.#reference, routes.steps, { ...runs, updated })
+    const before = isFreshWrong ? first.verdict : evaluateUpdate(this.#reference, routes.steps, { ...runs, updated: first.verdict.run })
     const symptoms = verdict.symptoms.filter(item => isBugSymptom(item) && before.symptoms.some(({ id }) => id === item.id))
-    if (this.#cases.get(cause) === open) this.#cases.delete(cause)
-    if (plan.field === undefined) this.#runner.trials.setReferenceErrors(plan.step, referenceErrorsOf({ ...verdict, symptoms }))
-    if (symptoms.length > 0) {
-      const found = this.#recordCase(plan, { ...verdict, symptoms }, 'finding', 2)
-      if (symptoms[0] !== undefined && this.#causeOf(symptoms[0]) === cause)
-        for (const [id, symptom] of open.others) found?.others.set(id, symptom)
-      return found
-    }
+    if (routes.steps.undo === undefined) this.#runner.trials.setReferenceErrors(plan.step, referenceErrorsOf({ ...verdict, symptoms }))
+    for (const difference of verdict.excused ?? []) this.#runner.excused.add(difference)
     const wasSlow = updated?.steps.some(({ silenceMs }) => silenceMs > this.#runner.shortTimeoutMs)
-    if (verdict.symptoms.length > 0) this.#recordCase(plan, verdict, 'note', 1)
-    else if (!wasSlow) this.#recordCase(plan, before, 'note', 1)
-    return undefined
+    observation.status = symptoms.length > 0 ? 'finding' : 'note'
+    observation.verdict = symptoms.length > 0 ? { ...verdict, symptoms } : verdict.symptoms.length > 0 || wasSlow ? verdict : before
   }
 
   /**
-   * Shrinks the manifests by removing as many fields at once as possible. If a group of removals makes the finding
-   * disappear, its halves are tried separately.
+   * Shrinks the manifests by removing as many fields at once as possible. If a group of removals makes a symptom
+   * disappear, its halves are tried separately. This finds no new bug, so it waits until all plans have started.
    */
-  async #shrink(sample: UpdateSample, found: OpenCase): Promise<void> {
+  async #shrink(sample: UpdateSample, found: OpenObservation, attemptsMax: number): Promise<void> {
     const versions = sample.versions()
     const appliedCuts: FieldPath[] = []
     const updateManifests = (): void => {
@@ -184,34 +179,64 @@ export class UpdateTrials {
     updateManifests()
     const groups = [findRemovablePaths(versions, sample.schema)].filter(cuts => cuts.length > 0)
     for (const cuts of groups) {
-      if (groups.indexOf(cuts) === shrinkAttemptsMax) return
-      const { verdict } = await this.#attempt(sample.routesFor(removePaths(versions, [...appliedCuts, ...cuts])), 'first')
-      if (verdict.symptoms.some(item => isBugSymptom(item) && item.id === found.verdict.symptoms[0]?.id)) appliedCuts.push(...cuts)
+      if (groups.indexOf(cuts) === attemptsMax) return
+      const { verdict } = await this.#attempt(sample.routesFor(removePaths(versions, [...appliedCuts, ...cuts])), 'last')
+      const causes = verdict.symptoms.filter(isBugSymptom).map(({ cause }) => cause)
+      if (found.verdict.symptoms.every(({ cause }) => causes.includes(cause))) appliedCuts.push(...cuts)
       else if (cuts.length > 1) groups.push(cuts.slice(0, cuts.length >> 1), cuts.slice(cuts.length >> 1))
       updateManifests()
     }
   }
 
-  async #attempt(routes: UpdateRoutes, priority: JobPriority, existingRun?: RecordedRun): Promise<UpdateAttempt> {
-    const fresh = await this.#runFresh(routes, priority)
+  /** The reference has already run the user's own updates. */
+  async #attemptStep(routes: UpdateRoutes): Promise<UpdateAttempt> {
+    const [fresh, oldFresh] = await Promise.all([
+      this.#runFresh(routes.fresh, 'in-turn'),
+      routes.oldFresh && this.#runFresh(routes.oldFresh, 'in-turn')
+    ])
+    const verdict = evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh], oldFresh, updated: this.#reference.runs[0] })
+    return { verdict, fresh, oldFresh, ms: fresh.ms }
+  }
+
+  async #attemptField({ isNeutral, mayNotWork }: UpdatePlan, field: string, routes: UpdateRoutes): Promise<UpdateAttempt> {
+    const recordEffect = (verdict: UpdateVerdict): void => {
+      if (verdict.skipReason !== undefined || (isNeutral && verdict.hasNoEffect)) return
+      this.#effects.set(field, this.#effects.get(field) === true || !verdict.hasNoEffect)
+      if (verdict.hasNoEffect) this.#withoutEffect ??= verdict
+    }
+    this.#sampleRun ??= this.#runFresh(freshSteps(this.#userSteps), 'first')
+    const [oldFresh, fresh] = await Promise.all([this.#sampleRun, this.#runFresh(routes.fresh, 'in-turn')])
+    const verdict = evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh], oldFresh })
+    recordEffect(verdict)
+    if (verdict.isUnchecked && !mayNotWork) {
+      this.#notWorking.add(field)
+      this.#firstNotWorking ??= verdict
+    }
+    // An update to a value that changes nothing in a fresh start is the least likely to show a bug.
+    const attempt = await this.#update(routes, fresh, verdict.hasNoEffect ? 'last' : 'first')
+    if (attempt.verdict.hasNoEffect !== undefined) recordEffect(attempt.verdict)
+    return attempt
+  }
+
+  async #attempt(routes: UpdateRoutes, priority: JobPriority): Promise<UpdateAttempt> {
+    return this.#update(routes, await this.#runFresh(routes.fresh, priority), 'first')
+  }
+
+  async #update(routes: UpdateRoutes, fresh: RecordedRun, priority: JobPriority): Promise<UpdateAttempt> {
     const freshVerdict = evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh] })
     if (freshVerdict.symptoms.length > 0 || freshVerdict.skipReason !== undefined) return { verdict: freshVerdict, fresh, ms: fresh.ms }
-    const updated = existingRun ?? (await this.#runUpdated(routes, fresh, this.#runner.shortTimeoutMs))
-    return {
-      verdict: evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh], updated }),
-      fresh,
-      ms: fresh.ms + (existingRun ? 0 : updated.ms)
-    }
+    const updated = await this.#runUpdated(routes, fresh, priority, this.#runner.shortTimeoutMs)
+    return { verdict: evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh], updated }), fresh, ms: fresh.ms + updated.ms }
   }
 
-  #runFresh({ fresh, steps }: UpdateRoutes, priority: JobPriority, lastMs = this.#runner.shortTimeoutMs): Promise<RecordedRun> {
+  #runFresh(steps: readonly WorkloadStep[], priority: JobPriority, lastMs = this.#runner.shortTimeoutMs): Promise<RecordedRun> {
     const { shortTimeoutMs } = this.#runner
-    return this.#run(fresh, priority, lastMs, (run, quietMs) => run.steps.at(-1)?.name !== steps.fresh && quietMs >= shortTimeoutMs)
+    return this.#run(steps, priority, lastMs, (run, quietMs) => run.steps.at(-1)?.name !== steps.at(-1)?.name && quietMs >= shortTimeoutMs)
   }
 
-  #runUpdated({ updated, steps }: UpdateRoutes, fresh: RecordedRun, patienceMs: number): Promise<RecordedRun> {
+  #runUpdated({ updated, steps }: UpdateRoutes, fresh: RecordedRun, priority: JobPriority, patienceMs: number): Promise<RecordedRun> {
     const verdicts = new WeakMap<RecordedRun, UpdateVerdict>()
-    return this.#run(updated, 'first', patienceMs, (run, quietMs) => {
+    return this.#run(updated, priority, patienceMs, (run, quietMs) => {
       const hasWaited = quietMs >= this.#runner.shortTimeoutMs
       const step = run.steps.at(-1)?.name ?? ''
       if (step !== steps.update && step !== steps.undo) return hasWaited

@@ -1,0 +1,19 @@
+// Decides whether a field has an effect that the API shows.
+
+import { normalizeRun, type Reference, type StepSample } from '../fault-free-reference.js'
+import { isUserObject } from './check-whether-spec-works.js'
+import { differencesFromFreshStart, mayBeDigest } from './update-comparison.js'
+
+/** Returns whether `edited` differs from `original` in anything but the spec and metadata of the user's own objects. */
+export function hasEffect(reference: Reference, original: StepSample, edited: StepSample): boolean {
+  const isOwn = (key: string): boolean => edited.state.get(key)?.objects.some(object => isUserObject(edited.normalized, object)) === true
+  const isUsual = (command: string): boolean =>
+    [original.normalized, ...reference.inputRuns.map(run => normalizeRun(reference, run))].some(normalized =>
+      normalized.run.steps.some(step => step.name === original.step.name && normalized.commands(step).has(command))
+    )
+  return (
+    differencesFromFreshStart(reference, [original], edited).some(
+      item => item.path?.startsWith('.status') || !(isOwn(item.key) || mayBeDigest(item))
+    ) || ![...edited.normalized.commands(edited.step).keys()].every(isUsual)
+  )
+}

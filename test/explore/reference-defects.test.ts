@@ -1,0 +1,60 @@
+// Tests the bugs that every run has, and that failed calls to an application are not blamed on the operator.
+
+import t from 'tap'
+import { accountForFailedCalls, findReferenceDefects, learnReference } from '../../lib/explore/analysis/index.js'
+import { RunScript } from './fake-run-builder.js'
+
+function runWith(onDelete, onCreate = _ => {}) {
+  const s = new RunScript()
+  s.step('start')
+  s.step('create')
+  s.user.put('Widget web')
+  s.operator.put('ConfigMap web')
+  onCreate(s)
+  s.step('delete', { ms: 3_000 })
+  onDelete(s)
+  return s.run()
+}
+
+const referenceOf = (...works) => learnReference([1, 2, 3].map(() => runWith(...works))).reference
+const defectsOf = (work, ...patientWork) =>
+  findReferenceDefects(
+    referenceOf(work),
+    patientWork.map(item => runWith(item))
+  ).map(({ id, verdict }) => `${verdict} ${id}`)
+const finalize = (finalizer: string) => s =>
+  s.user.put('Widget web', { metadata: { deletionTimestamp: s.time(), finalizers: [finalizer] } })
+const stuck = finalize('example.com/clean')
+const deleted = s => s.user.remove('Widget web')
+
+t.test('a finalizer is reported only if it is still stuck after the full timeout', async t => {
+  t.strictSame(defectsOf(stuck), ['unconfirmed stuck:widget:default/web'])
+  t.strictSame(defectsOf(stuck, stuck), ['finding stuck:widget:default/web'])
+  t.strictSame(defectsOf(stuck, deleted), [])
+  t.strictSame(defectsOf(finalize('foregroundDeletion')), [])
+})
+
+t.test('a write loop is reported, but a heartbeat is not', async t => {
+  const writes = (length: number) => s => Array.from({ length }, () => s.operator.put('ConfigMap web', { data: { at: s.time() } }))
+  t.strictSame(defectsOf(writes(60), writes(60)), ['finding restless:update.configmaps.default/web'])
+  t.strictSame(defectsOf(writes(3)), [])
+})
+
+t.test('a denied request is reported', async t => {
+  const denied = { verb: 'list', apiGroup: '', resource: 'secrets', subresource: '', namespace: '', name: '' }
+  t.strictSame(
+    defectsOf(s => s.record({ requests: [{ ...denied, denied, changes: [] }] })),
+    ['finding denied:list:secrets']
+  )
+})
+
+t.test('failed calls excuse a difference, unless the operator does its work despite them', async t => {
+  const call = s => s.record({ failedCalls: [{ target: 'db.default:5432', reason: 'simulated' }] })
+  const finding = { id: 'x', verdict: 'finding', step: 'delete', lines: [], change: {}, run: runWith(call) }
+  const [quiet, calling] = [referenceOf(deleted), referenceOf(deleted, call)]
+  t.match(accountForFailedCalls(quiet, finding), { verdict: 'note', isBlocked: true, why: /db.default:5432.*pods are simulated/ })
+  t.equal(accountForFailedCalls(calling, finding).verdict, 'finding')
+  t.equal(accountForFailedCalls(calling, { ...finding, mayNeedApplication: true }).verdict, 'note')
+  t.equal(accountForFailedCalls(quiet, { ...finding, lines: ['panic: runtime error: nil'] }).verdict, 'finding')
+  t.equal(accountForFailedCalls(quiet, { ...finding, run: runWith(deleted) }).verdict, 'finding')
+})
