@@ -54,6 +54,8 @@ t.test('failed calls excuse a difference, unless the operator does its work desp
   const [quiet, calling] = [referenceOf(deleted), referenceOf(deleted, call)]
   t.match(accountForFailedCalls(quiet, finding), { verdict: 'note', isBlocked: true, why: /db.default:5432.*pods are simulated/ })
   t.equal(accountForFailedCalls(calling, finding).verdict, 'finding')
+  const telemetry = s => s.record({ failedCalls: [{ target: 'lookup of example.com', reason: 'isolated' }] })
+  t.equal(accountForFailedCalls(referenceOf(deleted, telemetry), finding).verdict, 'note')
   t.equal(accountForFailedCalls(calling, { ...finding, mayNeedApplication: true }).verdict, 'note')
   t.equal(accountForFailedCalls(quiet, { ...finding, lines: ['panic: runtime error: nil'] }).verdict, 'finding')
   t.equal(accountForFailedCalls(quiet, { ...finding, run: runWith(deleted) }).verdict, 'finding')

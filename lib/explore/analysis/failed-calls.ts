@@ -20,12 +20,19 @@ export const describeFailedCalls = (steps: readonly RecordedStep[]): string[] =>
     return calls.length === 0 ? [] : `The operator's connections failed (${targets}), because ${explanation}.`
   })
 
+/** The names of pods vary, so a destination in the cluster is identified by its port. */
+const destinationsOf = (steps: readonly RecordedStep[]): string[] =>
+  steps.flatMap(({ failedCalls = [] }) =>
+    failedCalls.map(({ reason, target }) => (reason === 'simulated' ? target.replace(/.*:/, '') : target))
+  )
+
 /**
  * Turns a finding into a note if failed calls may explain it. They do not if the operator does its work in the reference although its calls
  * fail there too.
  */
 export function accountForFailedCalls(reference: Reference, finding: Finding): Finding {
-  const why = describeFailedCalls(finding.run.steps.filter(({ name }) => name === finding.step)).join(' ')
+  const failing = finding.run.steps.filter(({ name }) => name === finding.step)
+  const why = describeFailedCalls(failing).join(' ')
   const isOwnFault = finding.id.startsWith('denied:') || finding.lines.some(line => programmingErrorPattern.test(line))
   if (why === '' || finding.verdict === 'note' || isOwnFault) return finding
   const comparable = reference.inputRuns.flatMap(({ steps }) => {
@@ -33,6 +40,7 @@ export function accountForFailedCalls(reference: Reference, finding: Finding): F
     const creation = steps.find(({ role, requests }) => role === 'user' && requests.length > 0)
     return finding.change === undefined ? (finding.plan ? steps : []) : (creation ?? [])
   })
-  if (describeFailedCalls(comparable).length > 0 && !finding.mayNeedApplication) return finding
-  return { ...finding, id: `note:${finding.id}`, verdict: 'note', why, isBlocked: true }
+  const usual = new Set(destinationsOf(comparable))
+  if (destinationsOf(failing).every(destination => usual.has(destination)) && !finding.mayNeedApplication) return finding
+  return { ...finding, verdict: 'note', why, isBlocked: true }
 }

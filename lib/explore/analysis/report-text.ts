@@ -111,9 +111,10 @@ function manifestLines(manifests: readonly string[] = []): string[] {
   )
 }
 
-const noteLines = ({ title, why, plan, change, log }: ReportedFinding): string[] => [
+const noteLines = ({ id, title, why, plan, change, log }: ReportedFinding): string[] => [
   ...hangingIndent('Note'.padEnd(labelWidth), title),
   ...field('why', why),
+  ...unwrappedField('id', id.startsWith('note:') ? undefined : id),
   ...unwrappedField('plan', (plan ?? change)?.id),
   ...unwrappedField('log', log)
 ]

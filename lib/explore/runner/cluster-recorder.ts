@@ -59,7 +59,7 @@ export class ClusterRecorder {
   /** Kubelets write their nodes all the time, so a node counts only once the operator has written it. */
   readonly #writtenNodes = new Set<string>()
   readonly #programKeys = new Set<string>()
-  /** The reason of each Warning Event, by its revision. */
+  /** The reason of each Warning Event, by its revision. Warnings about conflicts are left out. */
   readonly #warnings = new Map<number | undefined, string>()
   #sequence = 0
 
@@ -104,7 +104,8 @@ export class ClusterRecorder {
         ...reply,
         changes: reply.changes.filter(({ key }) => key.startsWith('/registry/events/'))
       }))
-        if (object?.type === 'Warning') this.#warnings.set(revision, object.reason)
+        if (object?.type === 'Warning' && !/the object has been modified/.test(object.message ?? object.note))
+          this.#warnings.set(revision, object.reason)
       more = reply.more
     }
   }

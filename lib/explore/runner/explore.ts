@@ -11,12 +11,14 @@ import {
   type RunningCluster,
   type RunOptions,
   readCommand,
-  type StartOptions
+  type StartOptions,
+  secretsOf
 } from '../../testing/index.js'
 import {
   buildErrorReport,
   buildExploreReport,
   formatReportText,
+  programmingErrorPattern,
   type Report,
   type ReportedError,
   realTimeNotices
@@ -144,11 +146,12 @@ async function exploreWithFallback(
   try {
     return await exploreWithSettings(options, settings, commandLine)
   } catch (error) {
-    const { reason, message } = toErrorDetails(error)
+    const { reason, message, output } = toErrorDetails(error)
     const spentMs = performance.now() - startedMs
     const isImplicit = options.deployment === undefined && settings.installation.deployment !== undefined
     const hasTime = !options.signal?.aborted && spentMs < (options.forMs ?? Number.POSITIVE_INFINITY)
-    if (!isImplicit || !hasTime || reasonsUnrelatedToDeployment.includes(reason)) throw error
+    const isBug = reason === 'restless' || programmingErrorPattern.test(output)
+    if (!isImplicit || isBug || !hasTime || reasonsUnrelatedToDeployment.includes(reason)) throw error
     notify(`Trying again without the Deployment's variables and Pod, as with --no-deployment, after this error: ${message}`)
     const second = { ...options, deployment: false, ...(options.forMs !== undefined && { forMs: options.forMs - spentMs }) }
     const exploration = await exploreWithSettings(second, readSettings(second, notify), commandLine).catch(() => undefined)
@@ -158,13 +161,14 @@ async function exploreWithFallback(
 }
 
 function exploreWithSettings(options: ExploreOptions, settings: OperatorSettings, commandLine: CommandLineOptions): Promise<Exploration> {
-  const { program, workload } = settings
+  const { program, workload, installation } = settings
   return runExploration({
     ...options,
     ...commandLine,
     cache: createCache(options, settings),
     steps: workload.steps,
     program,
+    secrets: installation.deployment ? secretsOf(installation.deployment) : [],
     async setup(cluster) {
       await options.setup?.(cluster)
       await cluster.client.apply(workload.namespaces.map(name => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })))

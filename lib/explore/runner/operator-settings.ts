@@ -87,7 +87,9 @@ function adjustVariables(settings: OperatorSettings): OperatorSettings {
   const needed = namespacesOf([...samples, ...objectsOf(workload).filter(({ metadata }) => metadata.namespace)])
   const isConfined =
     installation.grants?.every(({ namespace }) => namespace) || samples.some(sample => allowedNamespaces(settings, sample).length > 0)
-  const isKnown = samples.length > 0 && !hasRunSteps(workload)
+  // A Deployment that the user did not name must not narrow what the operator watches.
+  const isNamed = installation.skipped.includes(kindAndName(installation.deployment.workload))
+  const isKnown = isNamed && samples.length > 0 && !hasRunSteps(workload)
   const [env, notices] = [{ ...program.env }, [...settings.notices]]
   for (const [name, value] of Object.entries(values)) {
     if (!watchPattern.test(name) || ['', '*'].includes(value)) continue

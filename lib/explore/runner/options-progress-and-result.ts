@@ -14,6 +14,8 @@ export interface SearchOptions extends Pick<CheckOptions, 'always' | 'eventually
   readonly command: readonly string[]
   readonly upgradeFrom?: readonly string[]
   readonly program?: RunOptions
+  /** Secrets that are not in the cluster, but whose values must be redacted too. */
+  readonly secrets?: readonly KubernetesObject[]
   readonly cluster?: StartOptions
   /** Called once for each cluster, before the operator starts. What it creates is never deleted. */
   setup?(cluster: RunningCluster): unknown

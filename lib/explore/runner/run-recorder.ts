@@ -143,7 +143,7 @@ export class RunRecord {
       broken: [...this.#violations.values()],
       patienceMs,
       log: '',
-      secrets: this.#recorder.secrets,
+      secrets: [...this.#recorder.secrets, ...(this.#options.secrets ?? [])],
       programObjects: this.#recorder.programObjects,
       history: this.#recorder.history,
       marks: this.#marks.toSorted((a, b) => a.atMs - b.atMs),

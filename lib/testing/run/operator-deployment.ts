@@ -130,6 +130,10 @@ const isContainerOnly = ({ volumeMounts = [] }: Container, name: string, value: 
   containerOnlyPatterns.some(pattern => pattern.test(name)) ||
   volumeMounts.some(({ mountPath }) => `${value}/`.startsWith(String(mountPath).replace(/\/*$/, '/')))
 
+/** Returns the Secrets that the variables can come from. They need not be installed in the cluster. */
+export const secretsOf = ({ sources }: OperatorDeployment): Secret[] =>
+  sources.filter(hasKindIn(['Secret'])).flatMap(secret => toStoredSecret(secret) ?? [])
+
 function toStoredSecret(secret: KubernetesObject | undefined): Secret | undefined {
   const encoded = Object.entries(secret?.stringData ?? {}).map(([key, value]) => [key, Buffer.from(String(value)).toString('base64')])
   return secret && ({ ...secret, data: { ...secret.data, ...Object.fromEntries(encoded) } } as Secret)

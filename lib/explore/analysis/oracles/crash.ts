@@ -12,10 +12,14 @@ const idLengthMax = 60
 /** Matches the errors that no program causes on purpose, such as a nil pointer dereference. No fault excuses them. */
 export const programmingErrorPattern = /runtime error: |entry in nil map|TypeError: Cannot |AttributeError: |NullPointerException/
 
+/** Errors earlier in the output were handled. */
+const endsWithProgrammingError = (output: string): boolean =>
+  programmingErrorPattern.test(/^panic: .*/m.exec(output)?.[0] ?? output.trimEnd().split('\n').at(-1) ?? '')
+
 export const crashOracle: Oracle = ({ reference, normalized, step, phase, fault }) => {
   const { plan, exits } = normalized.run
   if (plan?.kind === 'restart' && phase !== (step.restart ?? step)) return []
-  const isAtStart = fault === 'read' && step.role === 'start' && exits.length === 1 && !programmingErrorPattern.test(exits[0]?.output ?? '')
+  const isAtStart = fault === 'read' && step.role === 'start' && exits.length === 1 && !endsWithProgrammingError(exits[0]?.output ?? '')
   const noteReason = isAtStart ? 'An operator may exit if a read fails at startup. It is restarted.' : undefined
   return findCrashSymptoms(reference, normalized, step, plan !== undefined).map(symptom => ({ ...symptom, excuse: noteReason }))
 }
@@ -52,5 +56,5 @@ export function findCrashSymptoms(
 function isAfterLostLease({ plan, fired, deposed }: RecordedRun, { step, user, output }: OperatorExit): boolean {
   // With HTTP/2, a `silent` fault also blocks Lease renewals, which share the watch connection.
   const isCutOff = plan?.kind === 'silent' && step === fired?.step && findPanics(output).length === 0
-  return (isCutOff || user === deposed?.user) && !programmingErrorPattern.test(output)
+  return (isCutOff || user === deposed?.user) && !endsWithProgrammingError(output)
 }

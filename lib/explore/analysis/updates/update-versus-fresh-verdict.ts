@@ -81,12 +81,15 @@ export function evaluateUpdate(reference: Reference, steps: UpdateSteps, runs: U
 const isUnusable = ({ isGuess, isPausing }: UpdateSteps, fresh: StepSample, old: StepSample): boolean =>
   isSpecBroken(fresh, old) || mayHaveGivenUp(fresh, old, isGuess === true || isPausing === true)
 
-/** Returns manifests of the user's objects as they were stored at the verdict's step. */
-export function storedObjectsOf(reference: Reference, { run, step }: UpdateVerdict): ApiObject[] {
-  return userObjectsIn(sampleOf(reference, run, step) as StepSample).map(object => {
-    const { name, namespace, labels } = object.metadata
-    return { ...object, status: undefined, metadata: { name, namespace, labels } } as ApiObject
-  })
+/** Returns the manifests of the user's custom objects, with the specs that were stored at the verdict's step. */
+export function storedObjectsOf(reference: Reference, { run, step }: UpdateVerdict, manifests: readonly ApiObject[]): ApiObject[] {
+  const stored = userObjectsIn(sampleOf(reference, run, step) as StepSample)
+  return manifests.flatMap(({ kind, metadata }) =>
+    stored
+      .filter(object => object.kind === kind && object.metadata.name === metadata.name)
+      .filter(object => (object.metadata.namespace ?? 'default') === (metadata.namespace ?? 'default'))
+      .map(object => ({ ...object, metadata, status: undefined }))
+  )
 }
 
 /** Returns the keys of the existing objects that the operator changed in a step. */

@@ -29,7 +29,7 @@ import type { AnomalyConfirmer } from '../anomaly-confirmation.js'
 import type { JobPriority } from '../cluster-pool.js'
 import type { WorkloadStep } from '../options-progress-and-result.js'
 import type { RunSpec } from '../run-recorder.js'
-import { freshSteps, type UpdatePlan, type UpdateRoutes, type UpdateSample, undoStepName } from './update-plans.js'
+import { freshSteps, objectsInSteps, type UpdatePlan, type UpdateRoutes, type UpdateSample, undoStepName } from './update-plans.js'
 
 export interface UpdateRunner {
   readonly trials: Pick<AnomalyConfirmer, 'reference' | 'setReferenceErrors'>
@@ -146,7 +146,9 @@ export class UpdateTrials {
     const routes = plan.routes()
     const patienceMs = this.#runner.confirmTimeoutFor(first.verdict.run)
     const isFreshWrong = first.verdict.run === first.fresh
-    const stored = first.verdict.hasOtherSpec ? freshSteps(routes.fresh, ...storedObjectsOf(this.#reference, first.verdict)) : undefined
+    const stored = first.verdict.hasOtherSpec
+      ? freshSteps(routes.fresh, ...storedObjectsOf(this.#reference, first.verdict, objectsInSteps(routes.fresh)))
+      : undefined
     const [secondFresh, updated, storedFresh] = await Promise.all([
       this.#runFresh(routes.fresh, priority, first.verdict.symptoms[0]?.difference && Math.min(patienceMs, usualTimerMsMax)),
       isFreshWrong ? undefined : this.#runUpdated(routes, first.fresh, priority, patienceMs),
