@@ -54,6 +54,7 @@ t.test('failed calls excuse a difference, unless the operator does its work desp
   const [quiet, calling] = [referenceOf(deleted), referenceOf(deleted, call)]
   t.match(accountForFailedCalls(quiet, finding), { verdict: 'note', isBlocked: true, why: /db.default:5432.*pods are simulated/ })
   t.equal(accountForFailedCalls(calling, finding).verdict, 'finding')
+  t.equal(accountForFailedCalls(quiet, finding, runWith(call).steps).verdict, 'finding')
   const telemetry = s => s.record({ failedCalls: [{ target: 'lookup of example.com', reason: 'isolated' }] })
   t.equal(accountForFailedCalls(referenceOf(deleted, telemetry), finding).verdict, 'note')
   t.equal(accountForFailedCalls(calling, { ...finding, mayNeedApplication: true }).verdict, 'note')

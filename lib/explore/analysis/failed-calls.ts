@@ -28,9 +28,9 @@ const destinationsOf = (steps: readonly RecordedStep[]): string[] =>
 
 /**
  * Turns a finding into a note if failed calls may explain it. They do not if the operator does its work in the reference although its calls
- * fail there too.
+ * fail there too, or in `passedUpdates`, which are steps in which it applied an update correctly.
  */
-export function accountForFailedCalls(reference: Reference, finding: Finding): Finding {
+export function accountForFailedCalls(reference: Reference, finding: Finding, passedUpdates: readonly RecordedStep[] = []): Finding {
   const failing = finding.run.steps.filter(({ name }) => name === finding.step)
   const why = describeFailedCalls(failing).join(' ')
   const isOwnFault = finding.id.startsWith('denied:') || finding.lines.some(line => programmingErrorPattern.test(line))
@@ -40,7 +40,7 @@ export function accountForFailedCalls(reference: Reference, finding: Finding): F
     const creation = steps.find(({ role, requests }) => role === 'user' && requests.length > 0)
     return finding.change === undefined ? (finding.plan ? steps : []) : (creation ?? [])
   })
-  const usual = new Set(destinationsOf(comparable))
+  const usual = new Set(destinationsOf([...comparable, ...passedUpdates]))
   if (destinationsOf(failing).every(destination => usual.has(destination)) && !finding.mayNeedApplication) return finding
   return { ...finding, verdict: 'note', why, isBlocked: true }
 }

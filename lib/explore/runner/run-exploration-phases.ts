@@ -58,6 +58,7 @@ export async function runExploration(input: SearchOptions): Promise<Exploration>
   }
   const { search } = explorer
   const findings = options.isListOnly ? [] : (search?.findings ?? [])
+  const runs = [...(search?.trials.reference.inputRuns ?? []), ...findings.map(({ run }) => run)]
   const { rights } = pool
   const plans = search?.planResults(findings) ?? []
   return {
@@ -65,7 +66,7 @@ export async function runExploration(input: SearchOptions): Promise<Exploration>
     reference: search?.trials.reference,
     plans,
     findings,
-    notices: [...notices, ...describeFailedCalls(search?.trials.reference.inputRuns.flatMap(({ steps }) => steps) ?? [])],
+    notices: [...notices, ...describeFailedCalls(runs.flatMap(({ steps }) => steps))],
     excused: [...(search?.excused ?? [])].sort(),
     ...(rights && { rights }),
     ...(explorer.fields && { rejectedFields: explorer.fields.rejected }),

@@ -14,6 +14,7 @@ import {
   isBugSymptom,
   mergeUpdateFindings,
   type RecordedRun,
+  type RecordedStep,
   type Reference,
   redactRunSecrets,
   referenceErrorsOf,
@@ -50,11 +51,14 @@ export interface UpdateAttempt {
 type OpenObservation = { -readonly [Field in keyof UpdateObservation]: UpdateObservation[Field] }
 
 const shrinkAttemptsMax = 8
+const passedStepsMax = 20
 const splitFieldsMax = 16
 
 export class UpdateTrials {
   anomalyCount = 0
   confirming = 0
+  /** Steps in which the operator applied an update correctly, although some of its calls failed. */
+  readonly passedDespiteFailedCalls: RecordedStep[] = []
   readonly #runner: UpdateRunner
   readonly #userSteps: readonly WorkloadStep[]
   readonly #observations: OpenObservation[] = []
@@ -90,6 +94,11 @@ export class UpdateTrials {
     const { verdict } = attempt
     if (plan.field === undefined) this.#runner.trials.setReferenceErrors(plan.step, referenceErrorsOf(verdict))
     for (const key of updatedKeysOf(this.#reference, verdict.run, routes.steps.update)) this.#updatedKeys.add(key)
+    const update = verdict.run.steps.find(({ name }) => name === routes.steps.update)
+    const hasWritten = update?.requests.some(({ changed, subresource }) => changed && subresource === '')
+    const hasPassed = verdict.symptoms.length === 0 || verdict.step === routes.steps.undo
+    if (update?.failedCalls?.length && hasWritten && hasPassed && this.passedDespiteFailedCalls.length < passedStepsMax)
+      this.passedDespiteFailedCalls.push(update)
     return attempt
   }
 
