@@ -52,7 +52,9 @@ const inJavaScript = `
   setInterval(say, ${10 * hourMs}, 'tick')`
 
 async function followsTheClock(t: Test, command: string[], options: { readonly clock?: true }): Promise<void> {
-  const slow = createServer((_, response) => setTimeout(() => response.write('slow', () => setTimeout(() => response.end(), 300)), 300)).listen(0, '127.0.0.1')
+  const slow = createServer((_, response) =>
+    setTimeout(() => response.write('slow', () => setTimeout(() => response.end(), 300)), 300)
+  ).listen(0, '127.0.0.1')
   await once(slow, 'listening')
   t.teardown(() => slow.close().closeAllConnections())
   const cluster = await clusterFor(t)
@@ -64,7 +66,15 @@ async function followsTheClock(t: Test, command: string[], options: { readonly c
   await cluster.advance(dayMs)
   t.strictSame(
     await waitForLog(program, 'tick 12'),
-    [`year ${metadata.creationTimestamp?.slice(0, 4)}`, 'computed true 60', 'fetched true 60', 'called 60', 'polled 60', 'tick 660', 'tick 1260'],
+    [
+      `year ${metadata.creationTimestamp?.slice(0, 4)}`,
+      'computed true 60',
+      'fetched true 60',
+      'called 60',
+      'polled 60',
+      'tick 660',
+      'tick 1260'
+    ],
     "the program's timers fire on time, and no time is skipped while it computes or waits for a response"
   )
   await t.rejects(cluster.clock.scale(2), /a program follows the clock/)

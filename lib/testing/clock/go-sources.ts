@@ -2,8 +2,8 @@
 //
 // lib/cluster/control/connect-program-to-clock.ts describes the protocol. Without a cluster, both offsets stay 0 and the program behaves as usual.
 
-import { dialOnUnix, dialOnWindows } from './go-socket-sources.js'
 import { httpCalls, runtimeCalls, socketCalls } from './go-call-sources.js'
+import { dialOnUnix, dialOnWindows } from './go-socket-sources.js'
 import { testing, testingUnix } from './go-testing-sources.js'
 
 /**
@@ -32,7 +32,11 @@ const socketEdits = (file: string, buffer: string, connect: string): GoEdit[] =>
 export const goEdits: readonly GoEdit[] = [
   append('runtime/time_nofake.go', 'return nanotime1()', '+ kabukiSkipped.Load()'),
   { file: 'runtime/time.go', old: 'return time_now()', replacement: 'return kabukiNow()' },
-  append('runtime/time.go', 'func timeSleep(ns int64) {', 'if ns >= 1e9 && kabukiOnSleep != nil && getg().bubble == nil { kabukiOnSleep(ns) }'),
+  append(
+    'runtime/time.go',
+    'func timeSleep(ns int64) {',
+    'if ns >= 1e9 && kabukiOnSleep != nil && getg().bubble == nil { kabukiOnSleep(ns) }'
+  ),
   ...socketEdits('internal/poll/fd_unix.go', 'p', 'WaitWrite()'),
   { file: 'net/http/client.go', old: 'resp, err = rt.RoundTrip(req)', replacement: 'resp, err = kabukiRoundTrip(rt, req)' },
   // TLS must use real time, because the API server issues and checks certificates in real time, and envtest's

@@ -53,7 +53,8 @@ function watchNetwork(): void {
 function isIdle(): boolean {
   for (const [request, startedMs] of requests) if (realTime.nowMs() - startedMs > requestMsMax) requests.delete(request)
   // In any protocol, a client that has written and has read nothing since is probably waiting for a response.
-  for (const [socket, { bytesRead, atMs }] of writes) if (socket.bytesRead === bytesRead && realTime.nowMs() - atMs < requestMsMax) return false
+  for (const [socket, { bytesRead, atMs }] of writes)
+    if (socket.bytesRead === bytesRead && realTime.nowMs() - atMs < requestMsMax) return false
   return requests.size === 0 && !process.getActiveResourcesInfo().some(name => activeWorkPattern.test(name))
 }
 
