@@ -28,12 +28,12 @@ const applies = { data: { key: 'new' } }
 async function findingsOf(...plans: object[][]): Promise<string[]> {
   const run = async (spec: () => any) => {
     const [{ name }] = spec().route.steps
+    if (name === 'sample') return runOf('old')
     return name === 'fresh' ? runOf('new') : runOf('old', plans[Number(name)].shift())
   }
-  const trials = new UpdateTrials(
-    { trials: { reference, setReferenceErrors() {} }, shortTimeoutMs: 1, confirmTimeoutFor: () => 2, run },
-    []
-  )
+  const trials = new UpdateTrials({ trials: { reference, setReferenceErrors() {} }, shortTimeoutMs: 1, confirmTimeoutFor: () => 2, run }, [
+    { name: 'sample', run() {} }
+  ])
   await Promise.all(
     plans.map(async (_, at) => {
       const routes = { fresh: [{ name: 'fresh' }], updated: [{ name: String(at) }], steps: { update: 'update', fresh: 'create' } }
@@ -55,6 +55,6 @@ t.strictSame(await findingsOf([ignores, ignores], [touches]), ['finding field:0 
 t.strictSame(await findingsOf([ignores, applies]), ['note field:0'], 'an anomaly that does not recur becomes a note')
 t.strictSame(
   await findingsOf([ignores, applies], [ignores, ignores]),
-  ['note field:0', 'finding field:1'],
+  ['finding field:1', 'note field:0'],
   "an anomaly that does not recur does not hide another plan's finding"
 )
