@@ -7,6 +7,7 @@ import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
 import { type CheckOptions, changesOf, isProgramObject, type KubernetesObject, type RunningCluster } from '../../testing/index.js'
 import { isBackgroundRequest, qualifiedResourceOf, type RunPhase, type StoreChange } from '../analysis/index.js'
+import { deleteIfExists } from './delete-if-exists.js'
 import { isInternalFailure } from './machine-overload-detection.js'
 
 /** The state that `reset()` restores. */
@@ -21,6 +22,7 @@ export interface RecorderPosition {
 const responseTimeoutMs = 60_000
 const fetchAttemptsMax = 3
 const backgroundKeyPattern = /^\/registry\/(leases|events)\//
+const leaderAnnotation = 'control-plane.alpha.kubernetes.io/leader'
 const reads = ['get', 'list', 'watch']
 const switchingProtocols = 101
 /** The maximum number of reads recorded per step, because an operator that polls never stops reading. */
@@ -50,6 +52,8 @@ export class ClusterRecorder {
   readonly secrets: readonly ApiObject[]
   /** The operator's own Pods and their owners. They are hidden from comparisons and invariants. */
   readonly programObjects: ApiObject[] = []
+  /** The ConfigMaps and Endpoints that older operators use instead of a Lease, by store key. Like Leases, they are not recorded. */
+  readonly leaderLocks = new Map<string, KubernetesObject>()
   /** The idle time that the run has skipped. */
   skippedMs = 0
   readonly #cluster: RunningCluster
@@ -87,13 +91,20 @@ export class ClusterRecorder {
 
   /** Catches up with the cluster. */
   async pull(): Promise<void> {
-    for (const entry of await this.#cluster.history({ after: this.#sequence, reads: true })) {
-      this.#sequence = entry.sequence
-      const isOperator = entry.groups.includes(this.#group)
-      if (isOperator) this.operatorRequests.push(entry)
+    const entries = await this.#cluster.history({ after: this.#sequence, reads: true })
+    this.#sequence = entries.at(-1)?.sequence ?? this.#sequence
+    const isOperator = ({ groups }: HistoryEntry): boolean => groups.includes(this.#group)
+    for (const entry of entries) if (isOperator(entry) && entry.changed && entry.resource === 'nodes') this.#writtenNodes.add(entry.name)
+    await this.#pullChanges()
+    const locks = [...this.leaderLocks.values()]
+    for (const entry of entries) {
+      if (entry.denied === undefined && locks.some(lock => isRequestFor(entry, lock))) continue
+      if (isOperator(entry)) this.operatorRequests.push(entry)
       if (!isRead(entry)) this.history.push(entry)
-      if (isOperator && entry.changed && entry.resource === 'nodes') this.#writtenNodes.add(entry.name)
     }
+  }
+
+  async #pullChanges(): Promise<void> {
     for (let more = true; more; ) {
       const reply = await fetchChanges(this.#cluster, this.revision)
       const all = changesOf({ ...reply, changes: reply.changes.filter(({ key }) => !backgroundKeyPattern.test(key)) })
@@ -121,6 +132,11 @@ export class ClusterRecorder {
       changes: this.changes.slice(from.changes),
       objects: [...this.#touched.values()]
     }
+  }
+
+  /** Deletes the leader locks, so that the next process need not wait for them to expire. */
+  async freeLeaderLocks(): Promise<void> {
+    for (const lock of this.leaderLocks.values()) await deleteIfExists(this.#cluster.client, lock)
   }
 
   readsSince(from: RecorderPosition): HistoryEntry[] {
@@ -160,6 +176,7 @@ export class ClusterRecorder {
     this.#stored.set(key, object)
     const last = object ?? before
     if (last === undefined) return
+    if (isLeaderLock(last)) return void this.leaderLocks.set(key, last)
     if (last.kind === 'Node' && last.apiVersion === 'v1' && !this.#writtenNodes.has(last.metadata.name ?? '')) return
     if (object === undefined) this.#touched.delete(key)
     else this.#touched.set(key, object)
@@ -171,6 +188,15 @@ export class ClusterRecorder {
     })
   }
 }
+
+/** An object that also holds data is more than a lock. */
+const isLeaderLock = ({ kind, metadata, data, subsets }: KubernetesObject): boolean =>
+  ['ConfigMap', 'Endpoints'].includes(kind) && metadata.annotations?.[leaderAnnotation] !== undefined && (data ?? subsets) === undefined
+
+export const lockResourceOf = ({ kind }: KubernetesObject): string => (kind === 'ConfigMap' ? 'configmaps' : 'endpoints')
+
+const isRequestFor = ({ resource, namespace, name }: HistoryEntry, lock: KubernetesObject): boolean =>
+  resource === lockResourceOf(lock) && namespace === lock.metadata.namespace && name === lock.metadata.name
 
 const hasFailed = (entry: HistoryEntry): boolean =>
   entry.denied !== undefined || (entry.fault !== undefined && entry.code === 500 && !isBackgroundRequest(entry))

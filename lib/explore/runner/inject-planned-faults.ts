@@ -4,6 +4,8 @@ import { hasSignals } from '../../runtime/platform/index.js'
 import { matchesGlob } from '../../runtime/std/index.js'
 import type { KubernetesObject, Program, RuleHandle } from '../../testing/index.js'
 import { type DriftTarget, type Plan, type PlanKind, qualifiedResourceOf, stepsUser } from '../analysis/index.js'
+import { lockResourceOf } from './cluster-recorder.js'
+import { deleteIfExists } from './delete-if-exists.js'
 import { type ApiRuleOptions, addRule, addWriteRule, recordFiredAtRequest, staleCacheMs } from './fault-rules.js'
 import { waitUntilQuiet } from './idle-detection.js'
 import { passIdleTime, silenceWatches } from './idle-periods-and-silent-watches.js'
@@ -11,7 +13,6 @@ import { runUpgrade } from './operator-upgrade.js'
 import { causeConflict, failRead, loseResponseWithLaggingWatch } from './request-faults.js'
 import { foregroundResources, type StepRunner } from './single-run-driver.js'
 import { waitUntilIdle } from './step-wait-durations.js'
-import { deleteIfExists } from './workload-and-cleanup-steps.js'
 
 type RunFault = (runner: StepRunner, plan: Plan) => Promise<unknown>
 
@@ -178,7 +179,8 @@ function serveStaleList(runner: StepRunner, plan: Plan): Promise<void> {
  * with current data.
  */
 async function duringNextWrite(runner: StepRunner, catchUp: () => unknown): Promise<void> {
-  const write = await addRule(runner, { verb: 'create,update,patch,delete', resource: foregroundResources, hold: 'before', times: 1 })
+  const resource = [foregroundResources, ...[...runner.recorder.leaderLocks.values()].map(lock => `-${lockResourceOf(lock)}`)].join()
+  const write = await addRule(runner, { verb: 'create,update,patch,delete', resource, hold: 'before', times: 1 })
   runner.onRuleFired(write, async () => {
     await catchUp()
     await runner.cluster.settled({ quietMs: catchUpMs, timeoutMs: headStartMs, signal: runner.signal }).catch(() => undefined)

@@ -80,6 +80,7 @@ export class OperatorSupervisor {
   async start(program = this.#leader): Promise<void> {
     const isFirst = this.#programs.size === 0
     await this.expectWatches(this.#watched, isFirst ? 0 : warmUpMs)
+    if ([...this.#programs.keys()].every(({ pid }) => pid === undefined)) await this.#recorder.freeLeaderLocks()
     if (!this.#programs.has(program)) {
       program.clear()
       this.#programs.set(program, 0)

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { ApiError, type Client, type KubernetesObject, type RunningCluster } from '../../testing/index.js'
 import { type RecordedStep, stepsUser } from '../analysis/index.js'
 import type { ClusterRecorder } from './cluster-recorder.js'
+import { deleteIfExists } from './delete-if-exists.js'
 import type { WorkloadStep } from './options-progress-and-result.js'
 
 export interface RunStep extends Pick<RecordedStep, 'name' | 'role'> {
@@ -102,8 +103,3 @@ async function applyAll(client: Client, objects: readonly KubernetesObject[]): P
 async function deleteAll(client: Client, objects: readonly KubernetesObject[]): Promise<void> {
   for (const object of objects.toReversed()) await deleteIfExists(client, object)
 }
-
-export const deleteIfExists = (client: Client, object: KubernetesObject): Promise<void> =>
-  client.delete(object, { propagationPolicy: 'Background' }).catch(error => {
-    if (!(error instanceof ApiError && error.status === 404)) throw error
-  })
