@@ -14,7 +14,7 @@ export {
 } from './fault-free-reference.js'
 export type { DriftTarget, Plan, PlanKind, RequestSelector } from './fault-plan.js'
 export { applyFieldEdit, editsMax, type FieldEdit, generateFieldEdits } from './fields/generate-field-edits.js'
-export { secondStorageClass } from './fields/known-values.js'
+export { emptyObjectName, secondStorageClass } from './fields/known-values.js'
 export { findRemovablePaths, removePaths, splitByField, type VersionPair } from './fields/minimize-object-pair.js'
 export { type FieldPath, type FieldSchema, formatFieldPath, mergePatchOf } from './fields/schema.js'
 export { buildFindingTrace } from './finding-trace-export.js'
@@ -32,12 +32,15 @@ export { outlineOf } from './reference-run-outline.js'
 export { buildErrorReport, buildExploreReport, type Report, type ReportedError } from './report.js'
 export { formatReportText } from './report-text.js'
 export { isBackgroundRequest, qualifiedResourceOf, stepsUser } from './request-classification.js'
+export { comesAfter, endsLike, hasFullyRecovered, mergeSteps } from './reusable-runs.js'
 export { estimateTimeLeftMs } from './time-estimate.js'
-export { causeOf, fieldsNote, mergeUpdateFindings, referenceErrorsOf, type UpdateObservation } from './updates/findings.js'
+export { FieldNotes, type FieldPlanInfo } from './updates/field-notes.js'
+export { causeOf, mergeUpdateFindings, referenceErrorsOf, type UpdateObservation } from './updates/findings.js'
 export {
   canLeaveStep,
   evaluateUpdate,
   isBugSymptom,
+  previewUpdate,
   storedObjectsOf,
   type UpdateSteps,
   type UpdateVerdict,

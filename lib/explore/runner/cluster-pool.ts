@@ -3,7 +3,7 @@
 // A run that fails because of kabuki is repeated on a new cluster, and fewer run in parallel if the machine is overloaded.
 
 import { availableParallelism } from 'node:os'
-import { type PermissionReport, PermissionTracker } from '../analysis/index.js'
+import { type PermissionReport, PermissionTracker, type RecordedRun } from '../analysis/index.js'
 import { ExploreError } from './explore-error.js'
 import { detectOverload, internalFailureError, isCausedByLoad } from './machine-overload-detection.js'
 import { ExploreWorker, type RunResult } from './operator-test-cluster.js'
@@ -12,16 +12,22 @@ import type { RunSpec } from './run-recorder.js'
 
 export type JobPriority = 'first' | 'in-turn' | 'last'
 
+/** Whether a job can begin where this run ended. */
+export type CanContinue = (run: RecordedRun) => boolean
+
 interface Job {
   /** Called when the job starts, so that the spec reflects everything learned by then. */
   spec(): RunSpec
   readonly signal: AbortSignal
+  readonly canContinue: CanContinue | undefined
   failures: number
   resolve(result: RunResult): void
   reject(error: unknown): void
 }
 
 const failuresMax = 4
+/** A run's record grows with each plan that continues it. */
+const plansPerRunMax = 20
 const longWaitMs = 10_000
 /** Runs that skip their waits are CPU-bound, so fewer of them share a core. Each extra cluster also costs a start and a warm-up. */
 const clockJobsPerCore = 2
@@ -58,9 +64,9 @@ export class ClusterPool {
   }
 
   /** Queues a run. If the signal is aborted while the run is queued, the promise rejects only when the run leaves the queue. */
-  run(spec: () => RunSpec, priority: JobPriority, signal: AbortSignal): Promise<RunResult> {
+  run(spec: () => RunSpec, priority: JobPriority, signal: AbortSignal, canContinue?: CanContinue): Promise<RunResult> {
     return new Promise((resolve, reject) => {
-      this.#queues[priority].push({ spec, signal, failures: 0, resolve, reject })
+      this.#queues[priority].push({ spec, signal, canContinue, failures: 0, resolve, reject })
       this.#startNextJob()
     })
   }
@@ -111,10 +117,8 @@ export class ClusterPool {
       try {
         job.signal.throwIfAborted()
         worker ??= await ExploreWorker.start(this.#options)
-        job.resolve(await this.#runOn(worker, job))
+        await this.#runChain(worker, job)
       } catch (error) {
-        // After an internal failure, the cluster's state is unknown.
-        if (worker !== undefined && !job.signal.aborted) worker.needsReplacement = true
         this.#handleFailure(job, error)
       }
       if (worker?.needsReplacement !== true) continue
@@ -123,6 +127,31 @@ export class ClusterPool {
     }
     if (worker !== undefined) this.#idle.push(worker)
     onExit()
+  }
+
+  /** Runs the job, and then the queued jobs that can continue its run. */
+  async #runChain(worker: ExploreWorker, job: Job, length = 1): Promise<void> {
+    let next: Job | undefined
+    try {
+      const result = await this.#runOn(worker, job)
+      if (length < plansPerRunMax && !worker.needsReplacement) next = this.#takeContinuation(job.signal, result.run)
+      if (next === undefined) await worker.endRun()
+      job.resolve(result)
+    } catch (error) {
+      await worker.endRun()
+      // After an internal failure, the cluster's state is unknown.
+      if (!job.signal.aborted) worker.needsReplacement = true
+      this.#handleFailure(job, error)
+    }
+    if (next !== undefined) await this.#runChain(worker, next, length + 1)
+  }
+
+  /** A continuation is cheap, so it goes ahead of a few urgent jobs. */
+  #takeContinuation(signal: AbortSignal, run: RecordedRun): Job | undefined {
+    if (signal.aborted || this.#freeSlots < 0 || this.#queues.first.length > this.size) return undefined
+    const queue = this.#queues['in-turn']
+    const at = queue.findIndex(job => job.signal === signal && job.canContinue?.(run))
+    return at < 0 ? undefined : queue.splice(at, 1)[0]
   }
 
   /** Retries or rejects a failed job. An unrecognized error is blamed on the input only if no run with that input has succeeded yet. */

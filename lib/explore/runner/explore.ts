@@ -17,6 +17,7 @@ import {
 import {
   buildErrorReport,
   buildExploreReport,
+  emptyObjectName,
   formatReportText,
   programmingErrorPattern,
   type Report,
@@ -172,9 +173,13 @@ function exploreWithSettings(options: ExploreOptions, settings: OperatorSettings
     async setup(cluster) {
       await options.setup?.(cluster)
       await cluster.client.apply(workload.namespaces.map(name => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })))
+      if (options.fields) await cluster.client.apply(['default', ...workload.namespaces].flatMap(emptyObjectsIn))
     }
   })
 }
+
+const emptyObjectsIn = (namespace: string): KubernetesObject[] =>
+  ['Secret', 'ConfigMap'].map(kind => ({ apiVersion: 'v1', kind, metadata: { namespace, name: emptyObjectName } }))
 
 async function runAndBuildReport(
   options: ExploreOptions,

@@ -9,8 +9,11 @@ export type ApiRuleOptions = Parameters<ChaosMethods['api']>[0]
 /** How long the operator's cache is kept stale. An operator that requeues after a second or two reconciles within this time. */
 export const staleCacheMs = 2_300
 
-export const addRule = (runner: StepRunner, rule: ApiRuleOptions): Promise<RuleHandle> =>
-  runner.cluster.chaos.api({ group: runner.environment.operator.group, ...rule })
+export async function addRule(runner: StepRunner, options: ApiRuleOptions): Promise<RuleHandle> {
+  const rule = await runner.cluster.chaos.api({ group: runner.environment.operator.group, ...options })
+  runner.rules.push(rule)
+  return rule
+}
 
 /** Adds a rule that matches the request specified in the plan. */
 export function addRequestRule(runner: StepRunner, { write }: Plan, effect: ApiRuleOptions): Promise<RuleHandle> {

@@ -17,7 +17,7 @@ export interface RunResult {
   readonly lateWrites: number
   /**
    * The TCP ports that the operator listened on at the end, and that a second process could not use. It is empty for a
-   * run with a fault plan.
+   * run with a plan.
    */
   readonly fixedPorts: readonly number[]
 }
@@ -42,6 +42,7 @@ export class ExploreWorker implements RunEnvironment {
   /** Set if the cluster must not be reused, because a user's step is still running or the run failed. */
   needsReplacement = false
   readonly #baseline: Baseline
+  #runner: StepRunner | undefined
   #standby: Program | undefined
   #oldVersion: Program | undefined
 
@@ -81,20 +82,30 @@ export class ExploreWorker implements RunEnvironment {
     return this.#oldVersion
   }
 
+  /** Continues the previous run, unless `endRun` has been called since. */
   async run(spec: RunSpec, signal: AbortSignal): Promise<RunResult> {
+    await this.#runner?.continueWith(spec)
+    const runner = this.#runner ?? (await this.#beginRun(spec, signal))
+    this.#runner = runner
+    await runSteps(runner, spec).finally(() => {
+      this.needsReplacement = runner.record.isApplying
+    })
+    const fixedPorts = (spec.plan ?? spec.route) === undefined ? this.operator.fixedPorts() : []
+    const operatorRequests = runner.recorder.operatorRequests.filter(({ user }) => user !== this.#oldVersion?.user)
+    return { run: runner.run, operatorRequests, lateWrites: runner.lateWrites, fixedPorts }
+  }
+
+  async endRun(): Promise<void> {
+    this.#runner = undefined
+    await Promise.all([this.operator.kill(), this.#standby?.kill(), this.#oldVersion?.kill()])
+  }
+
+  async #beginRun(spec: RunSpec, signal: AbortSignal): Promise<StepRunner> {
     const since = await this.cluster.reset({ clock: true, faults: true })
     const recorder = new ClusterRecorder(this.cluster, this.operator.group, this.#baseline, since, this.options.always)
     const runner = new StepRunner(this, recorder, spec, signal)
-    try {
-      await runner.delayWriteResponses()
-      await runSteps(runner, spec)
-      const fixedPorts = spec.plan === undefined ? this.operator.fixedPorts() : []
-      const operatorRequests = recorder.operatorRequests.filter(({ user }) => user !== this.#oldVersion?.user)
-      return { run: runner.run, operatorRequests, lateWrites: runner.lateWrites, fixedPorts }
-    } finally {
-      this.needsReplacement = runner.record.isApplying
-      await Promise.all([this.operator.kill(), this.#standby?.kill(), this.#oldVersion?.kill()])
-    }
+    await runner.delayWriteResponses()
+    return runner
   }
 
   stop(): Promise<void> {

@@ -1,13 +1,16 @@
 // Runs all plans against one reference. In parallel, runs without faults wait for late writes after each step. If the operator writes later
 // than the reference waited, the reference is wrong, and the search stops so that it can be learned again.
 
+import { memoizeByObject } from '../../runtime/std/index.js'
 import {
   accountForFailedCalls,
+  comesAfter,
   estimateTimeLeftMs,
   type Finding,
   findAnomalies,
   findExcusedDifferences,
   findReferenceDefects,
+  hasFullyRecovered,
   type Plan,
   type PlanKind,
   type RecordedRun,
@@ -15,7 +18,7 @@ import {
   usualTimerMsMax
 } from '../analysis/index.js'
 import { AnomalyConfirmer, type TrialRunner } from './anomaly-confirmation.js'
-import type { ClusterPool, JobPriority } from './cluster-pool.js'
+import type { CanContinue, ClusterPool, JobPriority } from './cluster-pool.js'
 import { summarizeError } from './explore-error.js'
 import type { LateWrite, LearnedReference } from './learn-from-fault-free-runs.js'
 import type { RunResult } from './operator-test-cluster.js'
@@ -64,6 +67,7 @@ export class Search implements TrialRunner {
   readonly #announcedIds = new Set<string>()
   readonly #abortController = new AbortController()
   readonly #signal: AbortSignal
+  readonly #hasRecovered = memoizeByObject((run: RecordedRun) => hasFullyRecovered(this.trials.reference, run))
   #done = 0
   #confirmedByMs = 0
   #lateWaitEndsMs = 0
@@ -121,8 +125,8 @@ export class Search implements TrialRunner {
     })
   }
 
-  async run(spec: () => Omit<RunSpec, 'reference'>, priority: JobPriority = 'first'): Promise<RecordedRun> {
-    return (await this.#run(spec, priority)).run
+  async run(spec: () => Omit<RunSpec, 'reference'>, priority: JobPriority = 'first', canContinue?: CanContinue): Promise<RecordedRun> {
+    return (await this.#run(spec, priority, canContinue)).run
   }
 
   confirmTimeoutFor(run: RecordedRun): number {
@@ -142,8 +146,8 @@ export class Search implements TrialRunner {
     if (plan !== undefined) this.#recoveryMs.set(plan.kind, Math.max(this.#recoveryMs.get(plan.kind) ?? 0, silenceMs + timerMarginMs))
   }
 
-  #run(spec: () => Omit<RunSpec, 'reference'>, priority: JobPriority): Promise<RunResult> {
-    return this.#context.pool.run(() => ({ ...spec(), reference: this.trials.reference }), priority, this.#signal)
+  #run(spec: () => Omit<RunSpec, 'reference'>, priority: JobPriority, canContinue?: CanContinue): Promise<RunResult> {
+    return this.#context.pool.run(() => ({ ...spec(), reference: this.trials.reference }), priority, this.#signal, canContinue)
   }
 
   /** A plan whose fault does not fire is retried once, after all other plans have run. */
@@ -152,7 +156,9 @@ export class Search implements TrialRunner {
     const evaluations: Promise<unknown>[] = []
     for (const priority of ['in-turn', 'last'] as const) {
       try {
-        const run = await this.run(spec, priority)
+        let run = await this.run(spec, priority, earlier => comesAfter(plan, earlier) && this.#hasRecovered(earlier))
+        // The earlier plan's fault may have contributed to an anomaly.
+        if (run.isContinued && this.trials.hasUnconfirmedAnomaly(run)) run = await this.run(spec)
         this.#results.set(plan, { plan, outcome: run.fired === undefined ? 'not-fired' : 'passed', ms: run.ms })
         const checks = [...this.#checkLateWrites(run.steps.map(({ name }) => name)), this.#evaluate(run)]
         evaluations.push(...checks.map(check => check.catch(error => this.#recordFailure(plan, error))))
@@ -231,6 +237,14 @@ export class Search implements TrialRunner {
   async #evaluate(run: RecordedRun): Promise<void> {
     for (const difference of findExcusedDifferences(this.trials.reference, run)) this.excused.add(difference)
     if (await this.trials.confirmAnomalies(run)) this.announceFindings()
+  }
+
+  get hasFindings(): boolean {
+    return this.#announcedIds.size > 0
+  }
+
+  notice(text: string): void {
+    this.#context.notice(text)
   }
 
   announceFindings(): void {

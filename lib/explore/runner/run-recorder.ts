@@ -4,6 +4,7 @@ import { checkInvariants } from '../../checkers/index.js'
 import type { Violation } from '../../testing/index.js'
 import {
   lastStepMatchesReference,
+  mergeSteps,
   type Plan,
   type RecordedRun,
   type RecordedStep,
@@ -56,13 +57,14 @@ export class RunRecord {
   fired: RecordedRun['fired']
   deposed: RecordedRun['deposed']
   openPhase: { readonly from: RecorderPosition; readonly startedMs: number; isAtRest: boolean; silenceMs: number }
-  readonly #spec: RunSpec
+  #spec: RunSpec
   readonly #options: SearchOptions
   readonly #recorder: ClusterRecorder
   readonly #exits: RecordedRun['exits']
   readonly #marks: TimelineMark[] = []
   readonly #violations = new Map<string, RecordedRun['broken'][number]>()
-  readonly #startedMs = performance.now()
+  #startedMs = performance.now()
+  #isContinued = false
 
   constructor(spec: RunSpec, options: SearchOptions, recorder: ClusterRecorder, exits: RecordedRun['exits']) {
     this.#spec = spec
@@ -93,6 +95,17 @@ export class RunRecord {
     const { name, role } = this.step
     const step = { ...this.phase, name, role, isUnseen: false, watched: this.watched, listedAtAnyVersion }
     return [...this.steps, rejection === undefined ? step : { ...step, refusal: rejection }]
+  }
+
+  /** Begins the record of another plan. Only the first `stepCount` steps remain separate. */
+  continueWith(spec: RunSpec, stepCount: number): void {
+    const [last, ...undone] = this.steps.splice(stepCount - 1)
+    this.step = last as RecordedStep
+    this.steps.push(mergeSteps(last as RecordedStep, undone))
+    this.fired = undefined
+    this.#spec = spec
+    this.#startedMs = performance.now()
+    this.#isContinued = true
   }
 
   mark(what: TimelineMark['what'], text: string, atMs = Date.now()): void {
@@ -136,6 +149,7 @@ export class RunRecord {
       ...(plan && { plan }),
       ...(omitted !== undefined && { omitted }),
       ...(isPatient && { isPatient }),
+      ...(this.#isContinued && { isContinued: true }),
       ...(fired && { fired }),
       ...(deposed && { deposed }),
       steps,

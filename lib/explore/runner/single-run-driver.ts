@@ -1,5 +1,6 @@
 // Drives one run on one cluster, step by step. The faults in inject-planned-faults.ts call these methods to control their step.
 
+import { isDeepStrictEqual } from 'node:util'
 import { fetchOpenRequests, type Program, type RuleHandle, type RunningCluster } from '../../testing/index.js'
 import { qualifiedResourceOf, type RecordedRun, type RecordedStep, stateFingerprint } from '../analysis/index.js'
 import type { ClusterRecorder } from './cluster-recorder.js'
@@ -32,12 +33,14 @@ export class StepRunner implements RunState {
   readonly recorder: ClusterRecorder
   readonly signal: AbortSignal
   readonly environment: RunEnvironment
-  readonly spec: RunSpec
+  spec: RunSpec
   readonly operator: OperatorSupervisor
   readonly record: RunRecord
   readonly clock: RunClock
   /** The store's revision before each step. */
   readonly revisions = new Map<string, number>()
+  /** The API fault rules of the current plan. */
+  readonly rules: RuleHandle[] = []
   lateWrites = 0
   readonly #script: RunStep[]
   #trigger: { readonly rule: RuleHandle; action(): unknown } | undefined
@@ -78,8 +81,22 @@ export class StepRunner implements RunState {
     return this.#script[steps.length]?.name
   }
 
+  /** The result is a copy, because another plan may continue this run. */
   get run(): RecordedRun {
-    return { ...this.record.toRun(), ...(this.clock.isFollowed && { followsClock: true }), log: this.operator.log.slice(-logCharactersMax) }
+    const run = this.record.toRun([...this.record.steps])
+    const log = this.operator.log.slice(-logCharactersMax)
+    return { ...run, exits: [...run.exits], history: [...run.history], ...(this.clock.isFollowed && { followsClock: true }), log }
+  }
+
+  /** Switches to another plan. If it has its own steps, they replace the steps that differ, which must have left no trace. */
+  async continueWith(spec: RunSpec): Promise<void> {
+    await Promise.all(this.rules.splice(0).map(rule => rule.heal()))
+    const steps = spec.route?.steps ?? []
+    const shared = steps.findIndex((step, at) => !isDeepStrictEqual(step, this.spec.route?.steps[at]))
+    if (shared >= 0) this.#script.splice(1, Number.POSITIVE_INFINITY, ...userSteps(steps))
+    this.record.continueWith(spec, shared < 0 ? this.record.steps.length : 1 + shared)
+    this.spec = spec
+    this.#trigger = undefined
   }
 
   /** Starts to apply the next step, without waiting for it. */

@@ -32,6 +32,7 @@ export { isWithin } from './is-path-within-folder.js'
 export { LinkedQueue, type LinkedQueueNode, unlink } from './linked-queue.js'
 export { addToMultimap, binarySearch } from './lists.js'
 export { lzCompress, lzDecompress } from './lz77.js'
+export { memoizeByObject } from './memoize.js'
 export { getOwn, setOwn } from './own-keys.js'
 export { formatPem, type PemBlock, readPem } from './pem.js'
 export {

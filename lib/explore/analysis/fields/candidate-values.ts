@@ -2,7 +2,7 @@
 //
 // Numbers stay close to the sample's, so that a field such as `replicas` never starts many pods.
 
-import { bumpLastNumber, isContainerSchema } from './known-values.js'
+import { bumpLastNumber, emptyObjectName, isClaimSpecSchema, isContainerSchema } from './known-values.js'
 import { childSchemaOf, type FieldSchema } from './schema.js'
 
 /**
@@ -24,6 +24,7 @@ const valuesByName: readonly (readonly [RegExp, readonly string[]])[] = [
   [/(timeout|interval|period|duration|ttl|retention|delay)$/i, ['10m', '20m']],
   [/(url|uri|endpoint)$/i, ['https://a.example.com', 'https://b.example.com']],
   [/(path|dir|directory)$/i, ['/kabuki-a', '/kabuki-b']],
+  [/(secret|configMap)(Name)?$/i, [emptyObjectName, 'kabuki-b']],
   [/level$/i, ['debug', 'info']]
 ]
 const defaultStrings = ['kabuki-a', 'kabuki-b']
@@ -37,7 +38,9 @@ export function scalarCandidates(name: string, schema: FieldSchema, current: unk
   if (schema.type === 'integer' || schema.type === 'number' || schema['x-kubernetes-int-or-string'] === true)
     return numberCandidates(name, schema, typeof current === 'number' ? current : undefined)
   if (schema.type !== 'string') return []
-  const typical = valuesByFormat[schema.format ?? ''] ?? valuesByName.find(([pattern]) => pattern.test(name))?.[1]
+  const byName = valuesByName.find(([pattern]) => pattern.test(name))?.[1]
+  // A name that the sample already has may be that of an object that the operator creates.
+  const typical = valuesByFormat[schema.format ?? ''] ?? byName?.filter(value => current === undefined || value !== emptyObjectName)
   const similar = typeof current === 'string' && /\d/.test(current) ? [bumpLastNumber(current, 1), bumpLastNumber(current, 2)] : []
   return [...similar, ...(typical ?? defaultStrings), ...(schema.pattern === undefined ? [] : fallbackStrings)]
 }
@@ -60,5 +63,9 @@ export function minimalValueOf(name: string, schema: FieldSchema | undefined, de
   if (schema.type === 'array') return [minimalValueOf(name, schema.items, depth + 1)]
   if (schema.type !== 'object') return schema.default ?? scalarCandidates(name, schema, undefined)[0] ?? {}
   if (isContainerSchema(schema)) return { name: 'kabuki', image: 'example.com/kabuki:1' }
+  if (isClaimSpecSchema(schema)) return { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
+  const spec = childSchemaOf(schema, 'spec') ?? {}
+  if (isClaimSpecSchema(spec) && childSchemaOf(childSchemaOf(schema, 'metadata'), 'name') !== undefined)
+    return { metadata: { name: 'data' }, spec: minimalValueOf('spec', spec) }
   return Object.fromEntries((schema.required ?? []).map(field => [field, minimalValueOf(field, childSchemaOf(schema, field), depth + 1)]))
 }

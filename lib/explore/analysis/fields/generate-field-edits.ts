@@ -3,7 +3,7 @@
 
 import { type ApiObject, deepEqual, isMap } from '../../../kubernetes/object/index.js'
 import { minimalValueOf, scalarCandidates } from './candidate-values.js'
-import { isContainerSchema, knownValuesOf, propertiesToEdit } from './known-values.js'
+import { isClaimSpecSchema, isContainerSchema, isKubernetesSetting, knownValuesOf, propertiesToEdit } from './known-values.js'
 import { childOf, childSchemaOf, type FieldPath, type FieldSchema, withValue } from './schema.js'
 
 export interface FieldEdit {
@@ -16,6 +16,10 @@ export interface FieldEdit {
   readonly isBetweenValues?: true
   /** Set if the value is arbitrary text, which may mean nothing to the operator. */
   readonly isGuess?: true
+  /** Set if the value means something only in an object of Kubernetes, as resources and tolerations do. */
+  readonly isKubernetesSetting?: true
+  /** An `enabled` field that both versions turn on, because the edited field probably depends on it. */
+  readonly switchPath?: FieldPath | undefined
   readonly rank: number
 }
 
@@ -24,7 +28,11 @@ interface Field {
   readonly schema: FieldSchema
   /** The field's value in the sample object. */
   readonly value: unknown
+  /** The value that the field gets if kabuki has to create its parent. */
+  readonly implied?: unknown
   readonly isRequired: boolean
+  /** The nearest `enabled` field that is off. */
+  readonly switchPath?: FieldPath | undefined
   /** The number of the field's ancestors that are missing from the sample object. */
   readonly absentParents: number
 }
@@ -47,6 +55,14 @@ export function generateFieldEdits(sample: ApiObject, schema: FieldSchema): Fiel
   return edits.map(edit => ({ ...edit, rank: edit.rank + penaltyOf(edit) })).sort(byRank)
 }
 
+const isSwitch = (name: string, schema: FieldSchema | undefined): boolean => /^enabled?$/.test(name) && schema?.type === 'boolean'
+
+/** Returns the path of an object's `enabled` field, unless that is true. */
+function findSwitchThatIsOff({ path, schema, value }: Field): FieldPath | undefined {
+  const [name, child] = Object.entries(schema.properties ?? {}).find(entry => isSwitch(...entry)) ?? []
+  return name === undefined || (childOf(value, name) ?? child?.default) === true ? undefined : [...path, name]
+}
+
 /** Returns the sample with the value at the path. Missing parents get their required fields. */
 export const applyFieldEdit = (sample: ApiObject, schema: FieldSchema, path: FieldPath, value: unknown): ApiObject =>
   withValue(sample, path, value, parent => minimalValueOf(nameOf(parent), parent.reduce(childSchemaOf, schema)))
@@ -57,18 +73,22 @@ const childField = (parent: Field, segment: FieldPath[number]): Field => ({
   path: [...parent.path, segment],
   schema: childSchemaOf(parent.schema, segment) ?? {},
   value: childOf(parent.value, segment),
+  implied: isClaimSpecSchema(parent.schema) ? childOf(minimalValueOf('', parent.schema), segment) : undefined,
+  switchPath: findSwitchThatIsOff(parent) ?? parent.switchPath,
   isRequired: typeof segment === 'number' || parent.schema.required?.includes(segment) === true,
   absentParents: parent.absentParents + (parent.value === undefined ? 1 : 0)
 })
 
 function editsWithin(field: Field): FieldEdit[] {
-  const { path, schema, value, isRequired, absentParents } = field
+  const { path, schema, value, isRequired, absentParents, switchPath } = field
   if (path.length > depthMax) return []
   const current = value ?? schema.default
-  const known = knownValuesOf(nameOf(path), schema, current)
+  const known = knownValuesOf(nameOf(path), schema, current ?? field.implied)
   const rank = path.length / 4 + absentParents / 2 + (known !== undefined || value !== undefined || schema.type === 'boolean' ? 0 : 1)
+  const isSetting = isKubernetesSetting(path) && (isSwitch(nameOf(path), schema) || (known !== undefined && switchPath === undefined))
   const edit = (how: FieldEdit['how'], values: readonly unknown[], overrides?: Partial<FieldEdit>): FieldEdit => ({
     ...{ path, how, values, rank: rank + rankPenalties[how] },
+    ...(isSetting && { isKubernetesSetting: true }),
     ...overrides
   })
   const childEdits = known === undefined ? childSegmentsOf(field).flatMap(segment => editsWithin(childField(field, segment))) : []
@@ -81,7 +101,7 @@ function editsWithin(field: Field): FieldEdit[] {
     value === undefined &&
       values.length > 1 &&
       schema.type !== 'boolean' &&
-      edit('change', values, { ...guess, isBetweenValues: true, rank: rank + 2 }),
+      edit('change', values, { ...guess, isBetweenValues: true, switchPath, rank: rank + 2 }),
     known?.broken !== undefined && edit('break', [known.broken]),
     value !== undefined && !isRequired && edit('remove', [undefined]),
     childEdits.length > 0 && schema.type === 'object' && current === undefined && edit('empty', [minimalValueOf('', schema)]),

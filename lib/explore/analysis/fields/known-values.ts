@@ -3,7 +3,7 @@
 // A schema cannot tell that a toleration needs a matching operator, or that an affinity must fit a node.
 
 import { isMap } from '../../../kubernetes/object/index.js'
-import { type FieldSchema, hasProperties } from './schema.js'
+import { type FieldPath, type FieldSchema, hasProperties } from './schema.js'
 
 export interface KnownValues {
   /** Distinct values with which pods can run. */
@@ -32,6 +32,8 @@ const appendVariants = (current: unknown, make: (word: string) => unknown): Know
 const missingTag = 'does-not-exist'
 /** Each cluster of an exploration has this class besides the default one. */
 export const secondStorageClass = 'kabuki'
+/** With `--fields`, an empty Secret and an empty ConfigMap with this name exist next to each sample. */
+export const emptyObjectName = 'kabuki-empty'
 const linux = { 'kubernetes.io/os': 'linux' }
 const hostname = 'kubernetes.io/hostname'
 
@@ -150,3 +152,10 @@ export const propertiesToEdit = (schema: FieldSchema): readonly string[] =>
 
 /** Recognizes the schema of a container. A container needs an image, although its schema does not mark the field as required. */
 export const isContainerSchema = (schema: FieldSchema): boolean => hasProperties(schema, 'name', 'image', 'terminationMessagePath')
+
+export const isClaimSpecSchema = (schema: FieldSchema): boolean => hasProperties(schema, 'accessModes', 'resources', 'volumeMode')
+
+const settingPattern =
+  /(resources|tolerations|affinity|nodeSelector|securityContext|SpreadConstraints|ClassName|(pdb|DisruptionBudget|ingress|networkPolicy)\.enabled?)$/i
+
+export const isKubernetesSetting = (path: FieldPath): boolean => settingPattern.test(path.join('.'))

@@ -8,16 +8,19 @@ import { errorTextPattern, findNewStatusError } from './check-whether-spec-works
 import { isImmutableField, retentionReasonOf } from './immutable-fields.js'
 import { inMetadata, isStale, layerOf, objectOf, type UpdateComparison, valueIn } from './update-comparison.js'
 
-/** A typed Go client drops a field with one of these values when it writes the object. */
 const zeroValues = [undefined, 'false', '0', '']
 const inVariable = /\.env\[[^\]]*\]\./
+
+/** A typed Go client drops a field with a zero value when it writes the object. */
+export const isDroppedZeroValue = ({ expected, actual }: StateDifference): boolean =>
+  zeroValues.includes(expected) && zeroValues.includes(actual)
 
 /** Whether the difference only records that an update took place. It is counted, but gets no note. */
 export function isUpdateArtifact(comparison: UpdateComparison, difference: StateDifference): boolean {
   const { path, expected, actual } = difference
   if (objectOf(comparison, difference).kind === 'ControllerRevision') return true
   if (path === undefined) return false
-  if (layerOf(comparison, difference) === 'spec') return zeroValues.includes(expected) && zeroValues.includes(actual)
+  if (layerOf(comparison, difference) === 'spec') return isDroppedZeroValue(difference)
   const oldValue = valueIn(comparison.oldFresh, difference)
   if (path.startsWith('.status')) {
     if (expected === undefined) return !(actual === 'True' && (errorTextPattern.test(path) || oldValue === actual))

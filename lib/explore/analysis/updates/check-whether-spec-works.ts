@@ -3,6 +3,7 @@
 import { type ApiObject, isCustomResource, isMap } from '../../../kubernetes/object/index.js'
 import type { StepSample } from '../fault-free-reference.js'
 import type { NormalizedRun } from '../normalized-run.js'
+import { describeFailingRequest } from '../offending-write.js'
 
 export const errorTextPattern =
   /invalid|immutable|unsupported|not (?:supported|allowed|permitted|found|possible)|can(?:no|')t|unable|refus|reject|forbid|denied|error|fail|ignor|degrad/i
@@ -62,6 +63,17 @@ export function isSpecBroken(sample: StepSample, baseline: StepSample): boolean 
   const unready = ({ step }: StepSample): number => step.objects.filter(isUnready).length
   const isRejected = lastRejectedRequest(sample) !== undefined && lastRejectedRequest(baseline) === undefined
   return isRejected || unready(sample) > unready(baseline) || findNewStatusError(sample, baseline) !== undefined
+}
+
+/** Describes why a spec does not work, unless the operator explains that itself or the spec refers to an object that kabuki made up. */
+export function describeSilentFailure(sample: StepSample, baseline: StepSample): string | undefined {
+  const { normalized, step } = sample
+  if (!isSpecBroken(sample, baseline) || findNewStatusError(sample, baseline) !== undefined) return undefined
+  const unready = step.objects.find(isUnready)
+  const missing = childrenIn(baseline).find(key => !sample.state.has(key))
+  if (JSON.stringify(userObjectsIn(sample).map(object => (object as Workload).spec)).includes('"kabuki')) return undefined
+  if (unready === undefined) return describeFailingRequest(normalized, step)
+  return `${normalized.names.key(unready)} is not ready${missing === undefined ? '' : `, and ${missing} is missing`}`
 }
 
 /**

@@ -1,6 +1,6 @@
 // Merges the results of update plans into findings and notes. Two symptoms share a finding only if the runs suggest one cause.
 
-import { addToMultimap, firstLines, formatCount } from '../../../runtime/std/index.js'
+import { addToMultimap, firstLines } from '../../../runtime/std/index.js'
 import type { Finding } from '../findings.js'
 import type { StateDifference } from '../oracle.js'
 import type { UpdateSymptom } from './update-versus-fresh-diff.js'
@@ -80,26 +80,6 @@ const noteOf = (finding: Finding, why = 'It did not happen again when the run wa
   ...finding,
   ...{ id: `note:${finding.id}`, ids: finding.ids.map(id => `note:${id}`), verdict: 'note', why }
 })
-
-const fieldNotes = {
-  'no-effect': {
-    title: 'changed nothing',
-    why: 'The operator may ignore such a field. It may also need another field, or reach only the application.'
-  },
-  'not-working': {
-    title: 'did not work from a fresh start',
-    why: 'A pod did not become ready, or the operator failed. That is a bug, unless the value needs something that the steps lack.'
-  }
-}
-
-export function fieldsNote(kind: keyof typeof fieldNotes, fields: readonly string[], { run, step }: UpdateVerdict): Finding {
-  const none = { times: 0, of: 0 }
-  return {
-    ...{ id: `note:${kind}`, ids: [`note:${kind}`], verdict: 'note', oracle: 'update', step, lines: fields },
-    title: `${formatCount(fields.length, 'field')} ${fieldNotes[kind].title}: ${fields.join(', ')}`,
-    ...{ why: fieldNotes[kind].why, withFault: none, withoutFault: none, otherPlans: [], run }
-  }
-}
 
 /** Returns the differences in which the reference itself is wrong. */
 export const referenceErrorsOf = ({ symptoms }: UpdateVerdict): StateDifference[] =>

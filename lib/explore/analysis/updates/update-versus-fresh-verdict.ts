@@ -5,7 +5,7 @@ import { normalizeRun, type Reference, type StepSample } from '../fault-free-ref
 import { findCrashSymptoms } from '../oracles/crash.js'
 import { unsettledSymptom } from '../oracles/unfinished-step.js'
 import type { RecordedRun } from '../recorded-run.js'
-import { isSpecBroken, mayHaveGivenUp, userObjectsIn } from './check-whether-spec-works.js'
+import { describeSilentFailure, isSpecBroken, lastRejectedRequest, mayHaveGivenUp, userObjectsIn } from './check-whether-spec-works.js'
 import { hasEffect } from './field-effects.js'
 import { diffUpdate, type UpdateDiff, type UpdateSymptom } from './update-versus-fresh-diff.js'
 
@@ -40,6 +40,8 @@ export interface UpdateVerdict extends UpdateDiff {
   readonly hasNoEffect?: boolean
   /** True if the step's state was not compared with a fresh start. */
   readonly isUnchecked?: boolean
+  /** Why the fresh start failed. */
+  readonly problem?: string | undefined
 }
 
 export const isBugSymptom = ({ excuse: noteReason }: UpdateSymptom): boolean => noteReason === undefined
@@ -54,7 +56,11 @@ export function evaluateUpdate(reference: Reference, steps: UpdateSteps, runs: U
   if (first === undefined) return skippedVerdict(reference, latest)
   const [oldFresh, storedFresh] = [runs.oldFresh, runs.storedFresh].map(run => run && sampleOf(reference, run, run.steps.at(-1)?.name))
   if (updated === undefined) {
-    const comparison = oldFresh && { hasNoEffect: !hasEffect(reference, oldFresh, first), isUnchecked: isUnusable(steps, first, oldFresh) }
+    const comparison = oldFresh && {
+      hasNoEffect: !hasEffect(reference, oldFresh, first),
+      isUnchecked: isUnusable(steps, first, oldFresh),
+      problem: describeSilentFailure(first, oldFresh)
+    }
     return { symptoms: [], run: latest, step: steps.fresh, ...comparison }
   }
   const updateIndex = updated.steps.findIndex(({ name }) => name === steps.update)
@@ -75,6 +81,15 @@ export function evaluateUpdate(reference: Reference, steps: UpdateSteps, runs: U
   if (backward.symptoms.some(isBugSymptom) || (forward.symptoms.length === 0 && backward.symptoms.length > 0))
     return { ...verdict, ...backward, excused, step: reverted.step.name }
   return { ...verdict, excused, hasNoEffect: ![first, after].some(candidate => hasEffect(reference, before, candidate)) }
+}
+
+/** Tells what an update and its undoing show by themselves. That is no verdict, because there is no fresh start to compare with. */
+export function previewUpdate(reference: Reference, steps: UpdateSteps, run: RecordedRun): 'wrong' | 'ignored' | 'applied' {
+  const [before, after, reverted] = [steps.fresh, steps.update, steps.undo].map(name => sampleOf(reference, run, name))
+  if (before === undefined || after === undefined || reverted === undefined || failureIn(reference, run)) return 'wrong'
+  const backward = diffUpdate(reference, { updated: reverted, fresh: [before], previous: after, oldFresh: after, isRecovery: false })
+  if (backward.symptoms.some(isBugSymptom) || lastRejectedRequest(after) !== undefined) return 'wrong'
+  return hasEffect(reference, before, after) ? 'applied' : 'ignored'
 }
 
 /** Whether a fresh start with the new spec failed or stopped early, so that an update cannot be compared with it. */

@@ -151,7 +151,8 @@ async function acceptedValues(client: Client, { sampleObject, edit }: Candidate,
 function planOf(steps: readonly WorkloadStep[], { id, field, sampleObject, edit }: Candidate, values: readonly unknown[]): UpdatePlan | [] {
   if (values.length < (edit.isBetweenValues ? 2 : 1)) return []
   const { object, schema } = sampleObject
-  const withValue = (value: unknown): ApiObject => applyFieldEdit(object, schema, edit.path, value)
+  const base = edit.switchPath ? applyFieldEdit(object, schema, edit.switchPath, true) : object
+  const withValue = (value: unknown): ApiObject => applyFieldEdit(base, schema, edit.path, value)
   const versions = () => [edit.isBetweenValues ? withValue(values[0]) : object, withValue(values.at(-1))] as const
   const flags = { isGuess: edit.isGuess === true, isPausing: pauseFieldPattern.test(String(edit.path.at(-1))) }
   const routesFor = (pair: ReturnType<typeof versions>) => routesBetween(steps, pair, flags)
@@ -159,8 +160,10 @@ function planOf(steps: readonly WorkloadStep[], { id, field, sampleObject, edit 
   const change = edit.how === 'remove' ? 'is removed' : edit.isBetweenValues ? `changes from ${first} to ${last}` : `is set to ${last}`
   return {
     ...{ id, field, isNeutral: edit.how === 'empty' || edit.how === 'remove', step: steps.at(-1)?.name ?? '' },
-    text: `${formatFieldPath(edit.path)} of ${object.kind} ${object.metadata.name} ${change}`,
+    text: `${formatFieldPath(edit.path)} of ${object.kind} ${object.metadata.name} ${change}${edit.switchPath ? ` while ${formatFieldPath(edit.switchPath)} is true` : ''}`,
     mayNotWork: flags.isGuess || edit.how === 'break',
+    mustHaveEffect: edit.isKubernetesSetting === true,
+    startsFromSample: !edit.isBetweenValues,
     routes: () => routesFor(versions()),
     sample: { versions, schema, routesFor }
   }

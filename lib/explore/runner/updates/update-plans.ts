@@ -3,20 +3,16 @@
 
 import { type ApiObject, deepEqual, isCustomResource } from '../../../kubernetes/object/index.js'
 import type { KubernetesObject } from '../../../testing/index.js'
-import { type FieldSchema, mergePatchOf, type UpdateSteps, type VersionPair } from '../../analysis/index.js'
+import { type FieldPlanInfo, type FieldSchema, mergePatchOf, type UpdateSteps, type VersionPair } from '../../analysis/index.js'
 import type { WorkloadStep } from '../options-progress-and-result.js'
 
-export interface UpdatePlan {
+export interface UpdatePlan extends Partial<FieldPlanInfo> {
   readonly id: string
   readonly text: string
   /** The last of the user's steps that the plan runs. */
   readonly step: string
-  /** For a field plan, the field that it edits. */
-  readonly field?: string
-  /** The edit is not expected to have an effect. */
-  readonly isNeutral?: boolean
-  /** The value is arbitrary, or is chosen so that pods cannot run. */
-  readonly mayNotWork?: boolean
+  /** True for a field plan whose update begins with the user's own objects. */
+  readonly startsFromSample?: boolean
   routes(): UpdateRoutes
   /** Set if the update changes one custom object. */
   readonly sample?: UpdateSample

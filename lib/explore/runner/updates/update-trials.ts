@@ -4,15 +4,16 @@
 
 import { formatYaml } from '../../../kubernetes/yaml/index.js'
 import {
-  canLeaveStep,
   causeOf,
   evaluateUpdate,
+  FieldNotes,
   type FieldPath,
+  type FieldPlanInfo,
   type Finding,
-  fieldsNote,
   findRemovablePaths,
   isBugSymptom,
   mergeUpdateFindings,
+  previewUpdate,
   type RecordedRun,
   type RecordedStep,
   type Reference,
@@ -29,16 +30,17 @@ import {
 import type { AnomalyConfirmer } from '../anomaly-confirmation.js'
 import type { JobPriority } from '../cluster-pool.js'
 import type { WorkloadStep } from '../options-progress-and-result.js'
-import type { RunSpec } from '../run-recorder.js'
+import { RouteRunner, type RunQueue } from './route-runner.js'
 import { freshSteps, objectsInSteps, type UpdatePlan, type UpdateRoutes, type UpdateSample, undoStepName } from './update-plans.js'
 
-export interface UpdateRunner {
+export interface UpdateRunner extends RunQueue {
   readonly trials: Pick<AnomalyConfirmer, 'reference' | 'setReferenceErrors'>
-  readonly shortTimeoutMs: number
   readonly excused: Set<string>
-  run(spec: () => Omit<RunSpec, 'reference'>, priority: JobPriority): Promise<RecordedRun>
   confirmTimeoutFor(run: RecordedRun): number
+  /** Whether the exploration has already failed. */
+  readonly hasFindings: boolean
   announceFindings(): void
+  notice(text: string): void
 }
 
 export interface UpdateAttempt {
@@ -53,6 +55,8 @@ type OpenObservation = { -readonly [Field in keyof UpdateObservation]: UpdateObs
 const shrinkAttemptsMax = 8
 const passedStepsMax = 20
 const splitFieldsMax = 16
+/** Each postponed fresh start keeps the run of its update in memory. */
+const postponedMax = 150
 
 export class UpdateTrials {
   anomalyCount = 0
@@ -60,45 +64,32 @@ export class UpdateTrials {
   /** Steps in which the operator applied an update correctly, although some of its calls failed. */
   readonly passedDespiteFailedCalls: RecordedStep[] = []
   readonly #runner: UpdateRunner
-  readonly #userSteps: readonly WorkloadStep[]
+  readonly #routes: RouteRunner
   readonly #observations: OpenObservation[] = []
   /** The confirmations in progress, by cause. */
   readonly #confirmations = new Map<string, Promise<unknown>>()
   /** The objects that the operator changed in any update. */
   readonly #updatedKeys = new Set<string>()
-  /** For each field that was tried, whether any value had an effect. */
-  readonly #effects = new Map<string, boolean>()
-  readonly #notWorking = new Set<string>()
-  #withoutEffect: UpdateVerdict | undefined
-  #firstNotWorking: UpdateVerdict | undefined
-  /** A fresh start with the user's own objects. */
-  #sampleRun: Promise<RecordedRun> | undefined
+  readonly #fieldNotes = new FieldNotes()
+  #postponed = 0
 
   constructor(runner: UpdateRunner, userSteps: readonly WorkloadStep[]) {
     this.#runner = runner
-    this.#userSteps = userSteps
+    this.#routes = new RouteRunner(runner, userSteps)
   }
 
   get findings(): Finding[] {
-    const fields = [...this.#effects].flatMap(([field, hasEffect]) => (hasEffect ? [] : field)).sort()
-    return [
-      ...mergeUpdateFindings(this.#observations, this.#updatedKeys),
-      ...(fields.length > 0 && this.#withoutEffect ? [fieldsNote('no-effect', fields, this.#withoutEffect)] : []),
-      ...(this.#firstNotWorking ? [fieldsNote('not-working', [...this.#notWorking].sort(), this.#firstNotWorking)] : [])
-    ]
+    return [...mergeUpdateFindings(this.#observations, this.#updatedKeys), ...this.#fieldNotes.notes]
   }
 
   async runPlan(plan: UpdatePlan): Promise<UpdateAttempt> {
     const routes = plan.routes()
-    const attempt = await (plan.field === undefined ? this.#attemptStep(routes) : this.#attemptField(plan, plan.field, routes))
+    const attempt = await (plan.field === undefined
+      ? this.#attemptStep(routes)
+      : this.#attemptField({ ...plan, field: plan.field }, routes))
     const { verdict } = attempt
     if (plan.field === undefined) this.#runner.trials.setReferenceErrors(plan.step, referenceErrorsOf(verdict))
-    for (const key of updatedKeysOf(this.#reference, verdict.run, routes.steps.update)) this.#updatedKeys.add(key)
-    const update = verdict.run.steps.find(({ name }) => name === routes.steps.update)
-    const hasWritten = update?.requests.some(({ changed, subresource }) => changed && subresource === '')
-    const hasPassed = verdict.symptoms.length === 0 || verdict.step === routes.steps.undo
-    if (update?.failedCalls?.length && hasWritten && hasPassed && this.passedDespiteFailedCalls.length < passedStepsMax)
-      this.passedDespiteFailedCalls.push(update)
+    this.#recordWrites(verdict.run, routes, verdict.symptoms.length === 0 || verdict.step === routes.steps.undo)
     return attempt
   }
 
@@ -107,6 +98,8 @@ export class UpdateTrials {
     const { sample } = plan
     // One rejected field must not excuse the others that the same step changes, so each is tried alone.
     const pairs = sample && plan.field === undefined && first.verdict.isRejected ? splitByField(sample.versions()) : []
+    if (pairs.length > splitFieldsMax)
+      this.#runner.notice(`Step ${plan.step} was rejected. Only ${splitFieldsMax} of its ${pairs.length} changed fields were tried alone.`)
     const parts = (pairs.length > 1 ? pairs.slice(0, splitFieldsMax) : []).map(async pair => {
       const { routesFor } = sample as UpdateSample
       const part = { ...plan, routes: () => routesFor(pair), sample: { routesFor, versions: () => pair } }
@@ -117,6 +110,14 @@ export class UpdateTrials {
 
   get #reference(): Reference {
     return this.#runner.trials.reference
+  }
+
+  #recordWrites(run: RecordedRun, { steps }: UpdateRoutes, hasPassed: boolean): void {
+    for (const key of updatedKeysOf(this.#reference, run, steps.update)) this.#updatedKeys.add(key)
+    const update = run.steps.find(({ name }) => name === steps.update)
+    const hasWritten = update?.requests.some(({ changed, subresource }) => changed && subresource === '')
+    if (update?.failedCalls?.length && hasWritten && hasPassed && this.passedDespiteFailedCalls.length < passedStepsMax)
+      this.passedDespiteFailedCalls.push(update)
   }
 
   async #observe(plan: UpdatePlan, first: UpdateAttempt): Promise<boolean> {
@@ -159,9 +160,9 @@ export class UpdateTrials {
       ? freshSteps(routes.fresh, ...storedObjectsOf(this.#reference, first.verdict, objectsInSteps(routes.fresh)))
       : undefined
     const [secondFresh, updated, storedFresh] = await Promise.all([
-      this.#runFresh(routes.fresh, priority, first.verdict.symptoms[0]?.difference && Math.min(patienceMs, usualTimerMsMax)),
-      isFreshWrong ? undefined : this.#runUpdated(routes, first.fresh, priority, patienceMs),
-      stored && this.#runFresh(stored, priority)
+      this.#routes.runFresh(routes.fresh, priority, first.verdict.symptoms[0]?.difference && Math.min(patienceMs, usualTimerMsMax)),
+      isFreshWrong ? undefined : this.#routes.runUpdated(routes, first.fresh, priority, patienceMs),
+      stored && this.#routes.runFresh(stored, priority)
     ])
     const runs = { fresh: [first.fresh, secondFresh], oldFresh: first.oldFresh, storedFresh }
     const verdict = evaluateUpdate(this.#reference, routes.steps, { ...runs, updated })
@@ -202,70 +203,41 @@ export class UpdateTrials {
   /** The reference has already run the user's own updates. */
   async #attemptStep(routes: UpdateRoutes): Promise<UpdateAttempt> {
     const [fresh, oldFresh] = await Promise.all([
-      this.#runFresh(routes.fresh, 'in-turn'),
-      routes.oldFresh && this.#runFresh(routes.oldFresh, 'in-turn')
+      this.#routes.runFresh(routes.fresh, 'in-turn'),
+      routes.oldFresh && this.#routes.runFresh(routes.oldFresh, 'in-turn')
     ])
     const verdict = evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh], oldFresh, updated: this.#reference.runs[0] })
     return { verdict, fresh, oldFresh, ms: fresh.ms }
   }
 
-  async #attemptField({ isNeutral, mayNotWork }: UpdatePlan, field: string, routes: UpdateRoutes): Promise<UpdateAttempt> {
-    const recordEffect = (verdict: UpdateVerdict): void => {
-      if (verdict.skipReason !== undefined || (isNeutral && verdict.hasNoEffect)) return
-      this.#effects.set(field, this.#effects.get(field) === true || !verdict.hasNoEffect)
-      if (verdict.hasNoEffect) this.#withoutEffect ??= verdict
-    }
-    this.#sampleRun ??= this.#runFresh(freshSteps(this.#userSteps), 'first')
-    const [oldFresh, fresh] = await Promise.all([this.#sampleRun, this.#runFresh(routes.fresh, 'in-turn')])
-    const verdict = evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh], oldFresh })
-    recordEffect(verdict)
-    if (verdict.isUnchecked && !mayNotWork) {
-      this.#notWorking.add(field)
-      this.#firstNotWorking ??= verdict
-    }
-    // An update to a value that changes nothing in a fresh start is the least likely to show a bug.
-    const attempt = await this.#update(routes, fresh, verdict.hasNoEffect ? 'last' : 'first')
-    if (attempt.verdict.hasNoEffect !== undefined) recordEffect(attempt.verdict)
+  async #attemptField(plan: UpdatePlan & FieldPlanInfo, routes: UpdateRoutes): Promise<UpdateAttempt> {
+    const attempt = await (plan.startsFromSample ? this.#attemptEditOfSample(plan, routes) : this.#attempt(routes, 'in-turn'))
+    if (attempt.verdict.hasNoEffect !== undefined) this.#fieldNotes.add(plan, attempt.verdict)
     return attempt
   }
 
-  async #attempt(routes: UpdateRoutes, priority: JobPriority): Promise<UpdateAttempt> {
-    return this.#update(routes, await this.#runFresh(routes.fresh, priority), 'first')
-  }
-
-  async #update(routes: UpdateRoutes, fresh: RecordedRun, priority: JobPriority): Promise<UpdateAttempt> {
-    const freshVerdict = evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh] })
-    if (freshVerdict.symptoms.length > 0 || freshVerdict.skipReason !== undefined) return { verdict: freshVerdict, fresh, ms: fresh.ms }
-    const updated = await this.#runUpdated(routes, fresh, priority, this.#runner.shortTimeoutMs)
+  async #attemptEditOfSample(plan: UpdatePlan & FieldPlanInfo, routes: UpdateRoutes): Promise<UpdateAttempt> {
+    const [sample, updated] = await Promise.all([this.#routes.runSample(), this.#routes.runEditOfSample(routes)])
+    const fresh = await this.#runFreshAfter(updated, plan, routes)
+    this.#fieldNotes.add(plan, evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh], oldFresh: sample }))
     return { verdict: evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh], updated }), fresh, ms: fresh.ms + updated.ms }
   }
 
-  #runFresh(steps: readonly WorkloadStep[], priority: JobPriority, lastMs = this.#runner.shortTimeoutMs): Promise<RecordedRun> {
-    const { shortTimeoutMs } = this.#runner
-    return this.#run(steps, priority, lastMs, (run, quietMs) => run.steps.at(-1)?.name !== steps.at(-1)?.name && quietMs >= shortTimeoutMs)
+  /** A pass needs finished plans. Once the exploration has failed, it is better to try all updates first, since they are cheaper. */
+  async #runFreshAfter(updated: RecordedRun, { mustHaveEffect }: UpdatePlan, routes: UpdateRoutes): Promise<RecordedRun> {
+    const preview = previewUpdate(this.#reference, routes.steps, updated)
+    this.#recordWrites(updated, routes, preview === 'applied')
+    const isSuspect = preview === 'wrong' || (preview === 'ignored' && mustHaveEffect)
+    if (isSuspect || !this.#runner.hasFindings || this.#postponed >= postponedMax) return this.#routes.runFresh(routes.fresh, 'first')
+    this.#postponed++
+    return this.#routes.runFresh(routes.fresh, preview === 'applied' ? 'last' : 'in-turn').finally(() => this.#postponed--)
   }
 
-  #runUpdated({ updated, steps }: UpdateRoutes, fresh: RecordedRun, priority: JobPriority, patienceMs: number): Promise<RecordedRun> {
-    const verdicts = new WeakMap<RecordedRun, UpdateVerdict>()
-    return this.#run(updated, priority, patienceMs, (run, quietMs) => {
-      const hasWaited = quietMs >= this.#runner.shortTimeoutMs
-      const step = run.steps.at(-1)?.name ?? ''
-      if (step !== steps.update && step !== steps.undo) return hasWaited
-      const verdict = verdicts.get(run) ?? evaluateUpdate(this.#reference, steps, { fresh: [fresh], updated: run })
-      verdicts.set(run, verdict)
-      return canLeaveStep(verdict, step, hasWaited)
-    })
-  }
-
-  /** While the steps match the user's, the reference determines when each is finished. `isDone` decides for the remaining steps. */
-  #run(
-    steps: readonly WorkloadStep[],
-    priority: JobPriority,
-    patienceMs: number,
-    isDone: (run: RecordedRun, quietMs: number) => boolean
-  ): Promise<RecordedRun> {
-    const differsAt = steps.findIndex((step, at) => step !== this.#userSteps[at])
-    const uncomparedSteps = steps.slice(differsAt).map(({ name }) => name)
-    return this.#runner.run(() => ({ route: { steps, own: uncomparedSteps, isDone }, patienceMs }), priority)
+  async #attempt(routes: UpdateRoutes, priority: JobPriority): Promise<UpdateAttempt> {
+    const fresh = await this.#routes.runFresh(routes.fresh, priority)
+    const freshVerdict = evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh] })
+    if (freshVerdict.symptoms.length > 0 || freshVerdict.skipReason !== undefined) return { verdict: freshVerdict, fresh, ms: fresh.ms }
+    const updated = await this.#routes.runUpdated(routes, fresh, 'first', this.#runner.shortTimeoutMs)
+    return { verdict: evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh], updated }), fresh, ms: fresh.ms + updated.ms }
   }
 }

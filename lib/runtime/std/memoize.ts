@@ -1,0 +1,9 @@
+// Caches the result of a function for as long as its argument exists.
+
+export function memoizeByObject<K extends object, V>(compute: (key: K) => V): (key: K) => V {
+  const results = new WeakMap<K, V>()
+  return key => {
+    if (!results.has(key)) results.set(key, compute(key))
+    return results.get(key) as V
+  }
+}
