@@ -14,7 +14,7 @@ import { ExploreProgress } from './progress.js'
 export interface ExploreFlags
   extends Pick<
     ExploreOptions,
-    'namespace' | 'env' | 'ignore' | 'accept' | 'out' | 'jobs' | 'fields' | 'upgradeFrom' | 'inCluster' | 'clock' | 'deployment'
+    'namespace' | 'env' | 'ignore' | 'accept' | 'out' | 'jobs' | 'fields' | 'resize' | 'upgradeFrom' | 'inCluster' | 'clock' | 'deployment'
   > {
   readonly crds?: readonly string[]
   readonly rbac?: readonly string[]

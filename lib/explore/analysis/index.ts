@@ -16,6 +16,7 @@ export type { DriftTarget, Plan, PlanKind, RequestSelector } from './fault-plan.
 export { applyFieldEdit, editsMax, type FieldEdit, generateFieldEdits } from './fields/generate-field-edits.js'
 export { emptyObjectName, secondStorageClass } from './fields/known-values.js'
 export { findRemovablePaths, removePaths, splitByField, type VersionPair } from './fields/minimize-object-pair.js'
+export { expandVolumes, scaleBy } from './fields/resize-sample.js'
 export { type FieldPath, type FieldSchema, formatFieldPath, mergePatchOf } from './fields/schema.js'
 export { buildFindingTrace } from './finding-trace-export.js'
 export { type ConfirmationRuns, type Finding, mergeIntoFindings } from './findings.js'

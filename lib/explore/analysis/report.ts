@@ -198,7 +198,7 @@ function notTriedOf({ plans, rejectedFields, rights }: ExplorationResult, select
   return [
     (selection === 'some' || selection === 'none') && 'other plans (omit --plan)',
     isAboutFields ? 'faults (omit --fields)' : 'each field (--fields)',
-    lacks('update') && 'updates (add a step that changes an object)',
+    lacks('update') && 'updates (--resize, or add a step that changes an object)',
     lacks('leader') && 'leader changes',
     lacks('upgrade') && 'upgrades (--upgrade-from)',
     rights === undefined && 'permissions (--rbac)'

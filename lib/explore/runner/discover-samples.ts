@@ -36,7 +36,7 @@ const depthMax = 3
 export const findCrd = (crds: Crds, { apiVersion, kind }: KubernetesObject): KubernetesObject | undefined =>
   crds.find(({ spec }) => spec?.names?.kind === kind && apiVersion.startsWith(`${spec.group}/`))
 
-const findVersion = (crds: Crds, object: KubernetesObject): CrdVersion | undefined =>
+export const findVersion = (crds: Crds, object: KubernetesObject): CrdVersion | undefined =>
   findCrd(crds, object)?.spec.versions?.find(({ name }: CrdVersion) => object.apiVersion.endsWith(`/${name}`))
 
 export function discoverSamples(root: string, crds: Crds, notify: Notify): readonly ExploreStep[] {

@@ -31,6 +31,7 @@ import { type OperatorSettings, resolveOperatorSettings } from './operator-setti
 import type { Exploration, ExploreProgress } from './options-progress-and-result.js'
 import { type ExploreStep, readWorkload } from './read-workload.js'
 import { ReferenceCache } from './reference-cache.js'
+import { withResizeSteps } from './resize-steps.js'
 import { runExploration } from './run-exploration-phases.js'
 
 /** See docs/reference/explore.md for details on each option. */
@@ -60,6 +61,8 @@ export interface ExploreOptions
   readonly plans?: readonly string[]
   /** Sets, changes and removes the fields of the custom objects, as their schemas allow, instead of injecting faults. */
   readonly fields?: boolean
+  /** Adds steps that expand the volumes of the custom objects, and scale them up and down. */
+  readonly resize?: boolean
   readonly forMs?: number
   readonly patienceMs?: number
   /** How much idle time a `rest` plan lets pass, for an operator that follows the cluster's clock. Default: a day. */
@@ -88,7 +91,7 @@ const acceptBytesMax = 1 << 20
 const optionNames = [
   ...['command', 'steps', 'crds', 'rbac', 'webhooks', 'namespace', 'env', 'isolate', 'setup', 'cluster', 'always', 'eventually', 'ignore'],
   ...['accept', 'out', 'plans', 'forMs', 'patienceMs', 'jobs', 'signal', 'upgradeFrom', 'inCluster', 'cache', 'fields', 'clock', 'restMs'],
-  'deployment'
+  ...['deployment', 'resize']
 ]
 
 export async function explore(options: ExploreOptions): Promise<ExploreReport> {
@@ -129,7 +132,7 @@ function readSettings(options: ExploreOptions, notify: (text: string) => void): 
   if (options.upgradeFrom !== undefined) readCommand(options.upgradeFrom, program)
   const settings = resolveOperatorSettings(program, workload)
   for (const text of settings.notices) notify(text)
-  return settings
+  return options.resize ? withResizeSteps(settings) : settings
 }
 
 /**
@@ -264,6 +267,7 @@ function validateOptions(options: ExploreOptions): void {
     ],
     [['undefined', 'string'].includes(typeof options.cache), 'cache must be the path of a folder'],
     [['undefined', 'boolean'].includes(typeof options.fields), 'fields must be true or false'],
+    [['undefined', 'boolean'].includes(typeof options.resize), 'resize must be true or false'],
     [options.fields !== true || options.upgradeFrom === undefined, 'fields and an upgrade cannot be explored in one run: pass one of them'],
     [allHaveType(env, 'string'), 'env must be an object of strings'],
     [isDuration(options.forMs) && isDuration(options.patienceMs), 'forMs and patienceMs must be numbers above 0'],
