@@ -46,30 +46,34 @@ const planners: readonly Planner[] = [
  */
 const extendedPlansMax = 80
 
-/** Returns the best plan of each kind, and then the others by rank. Within a rank the kinds take turns. */
+/** Returns the best plan of each kind, and then the others. The kinds take turns, and a kind gets more turns while its plans rank high. */
 export function generatePlans(outline: RunOutline, { allGoOn = false } = {}): Plan[] {
-  const drafts = planners.flatMap(planner => {
-    const turns = new Map<number, number>()
-    return planner(outline).map(draft => {
-      const turn = (turns.get(draft.rank) ?? 0) + 1
-      turns.set(draft.rank, turn)
-      return { draft, turn }
-    })
-  })
-  const idCounts = new Map<string, number>()
-  const named = drafts.map(({ draft: { rank, idParts, ...plan }, turn }) => {
-    const id = [plan.kind, plan.step, ...idParts].map(part => String(part).replaceAll(/[^\w.-]/g, '_')).join(':')
-    // Ids omit API groups and namespaces, so duplicates are possible and get a numeric suffix.
-    const occurrence = (idCounts.get(id) ?? 0) + 1
-    idCounts.set(id, occurrence)
-    return { plan: { id: occurrence === 1 ? id : `${id}+${occurrence}`, ...plan }, rank, turn }
-  })
-  const sorted = named.sort((a, b) => a.rank - b.rank || a.turn - b.turn)
+  const [countIds, countTargets] = [createCounter(), createCounter()]
+  const named = planners.flatMap(planner =>
+    planner(outline)
+      .map(({ rank, idParts, ...plan }) => {
+        const id = [plan.kind, plan.step, ...idParts].map(part => String(part).replaceAll(/[^\w.-]/g, '_')).join(':')
+        // Ids omit API groups and namespaces, so duplicates are possible and get a numeric suffix.
+        const occurrence = countIds(id)
+        // Another request of the same verb and resource mostly runs the same code.
+        const repeats = plan.write ? countTargets(`${plan.kind} ${plan.step} ${plan.write.verb} ${plan.write.resource}`) : 1
+        return { plan: { id: occurrence === 1 ? id : `${id}+${occurrence}`, ...plan }, rank, repeats }
+      })
+      .sort((a, b) => a.rank - b.rank || a.repeats - b.repeats)
+      .map(({ plan, rank }, turn) => ({ plan, order: (turn + 1) * rank ** 1.5 }))
+  )
+  const sorted = named.sort((a, b) => a.order - b.order)
   const kinds = new Set<string>()
   const firstOfEachKind = sorted.filter(({ plan }) => !kinds.has(plan.kind) && kinds.add(plan.kind))
   return [...new Set([...firstOfEachKind, ...sorted])].map(({ plan }, position) =>
     withLastStep(outline, plan, allGoOn || position < extendedPlansMax)
   )
+}
+
+/** Returns a function that tells how often it has been called with a key. */
+function createCounter(): (key: string) => number {
+  const counts = new Map<string, number>()
+  return key => counts.set(key, (counts.get(key) ?? 0) + 1).get(key) as number
 }
 
 /**

@@ -9,8 +9,8 @@ export type Planner = (outline: RunOutline) => PlanDraft[]
 export interface PlanDraft extends Omit<Plan, 'id'> {
   /** The parts of the plan's id that follow the kind and the step. */
   readonly idParts: readonly (string | number)[]
-  /** Rank 1 runs first. */
-  readonly rank: 1 | 2 | 3
+  /** A lower rank runs sooner. Rank 0 is for the faults that most often destroy data. */
+  readonly rank: 0 | 1 | 2 | 3
 }
 
 export interface PlannedWrite extends Pick<PlanDraft, 'step' | 'idParts'> {

@@ -6,7 +6,7 @@ export const planKills: Planner = outline =>
   plannedWrites(outline).map(({ phrase, isRoutine, ...planned }) => ({
     ...planned,
     kind: 'kill',
-    rank: isRoutine ? 2 : 1,
+    rank: isRoutine ? 2 : planned.write.verb === 'delete' && planned.write.resource.endsWith('.apps') ? 0 : 1,
     text: `the operator is killed after ${phrase} and then restarted`,
     why: 'A pod can be evicted, run out of memory or lose its node between any two requests.'
   }))

@@ -30,7 +30,7 @@ function staleListDrafts(step: StepOutline, resource: string, pastStep: StepOutl
   const before = draftOf(step, resource, pastStep, 'before', pastStep === step && step.role === 'user' ? 1 : 2)
   // Without a finalizer the object disappears at once, so the list right after the deletion equals the list before the next step.
   if (pastStep.role === 'delete' && !pastStep.waitsForFinalizer) return [before]
-  const applied = draftOf(step, resource, pastStep, 'applied', pastStep.role === 'delete' ? 1 : 3)
+  const applied = draftOf(step, resource, pastStep, 'applied', pastStep.role !== 'delete' ? 3 : step.role === 'again' ? 0 : 1)
   return [applied, ...(pastStep.role === 'delete' ? [withCatchUpDuringWrite(applied)] : []), before]
 }
 

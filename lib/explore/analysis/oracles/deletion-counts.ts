@@ -120,8 +120,12 @@ function checkTooManyDeletions(
   const isRollout = key.startsWith('Pod ') && (deletedAfterFault.length > lost.length || key.includes('*'))
   const isHarmful = key.startsWith('PersistentVolumeClaim ') || (!isRollout && lost.some(({ deletion }) => deletion !== undefined))
   const isCollected = lost.some(({ creation, deletion }) => creation !== undefined && deletion === undefined)
-  return symptom('deleted', lostTitle, lost, isHarmful ? undefined : isCollected ? garbageCollectedReason : rolledBackReason)
+  const symptoms = symptom('deleted', lostTitle, lost, isHarmful ? undefined : isCollected ? garbageCollectedReason : rolledBackReason)
+  return context.step.role === 'user' ? symptoms.map(asCausedByOldSpec) : symptoms
 }
+
+/** The code that applies an old spec is not the finalizer that repeats an old deletion, so each is a bug of its own. */
+const asCausedByOldSpec = (symptom: Symptom): Symptom => ({ ...symptom, id: `${symptom.id}:old-spec`, formerIds: [symptom.id] })
 
 /**
  * Returns how many more objects with this key the run had than the reference at the start of the step. They were
