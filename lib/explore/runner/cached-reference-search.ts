@@ -13,9 +13,10 @@ type RunSearch = (learned: LearnedReference, isSerial: boolean, context: SearchC
 
 export function cacheReference(
   { options, pool, notice }: SearchContext,
-  { reference, quietMs }: LearnedReference,
+  { reference, quietMs, firstOmitted }: LearnedReference,
   fixedPorts: readonly number[]
 ): void {
+  if (firstOmitted !== undefined) return
   const problem = options.cache?.write({ runs: cacheableRuns(reference), quietMs, fixedPorts, inCluster: pool.inCluster })
   if (problem !== undefined) notice(`The reference could not be kept for a replay: ${problem}`)
 }

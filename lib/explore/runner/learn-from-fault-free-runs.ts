@@ -15,6 +15,7 @@ import {
 } from '../analysis/index.js'
 import type { ClusterPool } from './cluster-pool.js'
 import { ExploreError } from './explore-error.js'
+import { StepLimit } from './learning-budget.js'
 import { detectOverload } from './machine-overload-detection.js'
 import type { RunResult } from './operator-test-cluster.js'
 import type { SearchOptions } from './options-progress-and-result.js'
@@ -27,6 +28,8 @@ export interface LearnedReference {
   readonly runs: readonly RecordedRun[]
   /** How long a step had to be idle to count as over. */
   readonly quietMs: number
+  /** The first step that there was no time to learn. */
+  readonly firstOmitted?: string | undefined
 }
 
 /** A write that the operator made in `step` after being idle for `silenceMs`. */
@@ -101,11 +104,14 @@ export async function learnFromRuns(
   pool: ClusterPool,
   options: SearchOptions,
   quietMs: number,
-  signal: AbortSignal
+  signal: AbortSignal,
+  untilMs = Number.POSITIVE_INFINITY
 ): Promise<LearnedReference | LateWrite> {
+  const startedMs = performance.now()
+  const limit = new StepLimit(() => (performance.now() - startedMs) * Math.ceil(firstRuns / pool.size) > untilMs - startedMs)
   const results: RunResult[] = []
   const runOne = async (): Promise<void> => {
-    results.push(await pool.run(() => ({ patienceMs: quietMs }), 'first', signal))
+    results.push(await pool.run(() => ({ patienceMs: quietMs, mayBegin: limit.mayBegin }), 'first', signal))
     options.onProgress?.({ type: 'learning', runs: results.length })
   }
   const runMore = (count: number): Promise<unknown> => Promise.all(Array.from({ length: count }, runOne))
@@ -121,7 +127,7 @@ export async function learnFromRuns(
     if (2 * failures.length > results.length) throw failures[0]
     const runs = results.map(({ run }) => run)
     const learned = learnReference(runs, options)
-    if (learned.reference !== undefined) return { reference: learned.reference, runs, quietMs }
+    if (learned.reference !== undefined) return { reference: learned.reference, runs, quietMs, firstOmitted: limit.firstOmitted }
     const split = findDivergingStep(runs, options)
     const isFirstDisagreement = runs.length === firstRuns
     if (isFirstDisagreement) options.onProgress?.({ type: 'notice', text: disagreementMessage(learned.differences) })

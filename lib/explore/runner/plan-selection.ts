@@ -18,7 +18,7 @@ export function selectPlans(reference: Reference, options: SearchOptions, fields
     return generatePlans({ ...outline, hasOldVersion: upgradeFrom !== undefined }, { allGoOn: patterns !== undefined })
   }
   const faults = faultPlansFor(reference.runs)
-  const stepUpdates = buildUpdatePlans(options.steps)
+  const stepUpdates = buildUpdatePlans(options.steps).filter(({ step }) => reference.steps.has(step))
   const updates = [...stepUpdates, ...(fields ?? [])]
   if (patterns === undefined) return { updates, faults }
   const ids = [...updates, ...faults].map(({ id }) => id)

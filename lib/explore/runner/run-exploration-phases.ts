@@ -11,6 +11,7 @@ import { describeFailedCalls } from '../analysis/index.js'
 import { cacheReference, searchWithCachedReference } from './cached-reference-search.js'
 import { ClusterPool } from './cluster-pool.js'
 import { type LateWrite, type LearnedReference, learnFromRuns, probeOperator } from './learn-from-fault-free-runs.js'
+import { learningBudgetMs } from './learning-budget.js'
 import { detectOverload } from './machine-overload-detection.js'
 import type { Exploration, SearchOptions } from './options-progress-and-result.js'
 import { selectPlans } from './plan-selection.js'
@@ -96,11 +97,12 @@ class Explorer {
       return
     this.search = undefined
     options.onProgress?.({ type: 'learning', runs: 0 })
+    const untilMs = performance.now() + learningBudgetMs(options)
     const { fixedPorts, silenceMs } = await probeOperator(pool, options, patienceMs, signal)
     if (fixedPorts.length > 0) pool.runSerially(`The operator listens on port ${fixedPorts.join(' and ')}`)
     let quietMs = Math.max(Math.min(firstQuietMs, patienceMs), silenceMs > timerMarginMs ? silenceMs + timerMarginMs : 0)
     for (let count = 1; ; count++) {
-      const [learned] = await Promise.all([learnFromRuns(pool, options, quietMs, signal), this.#planFields()])
+      const [learned] = await Promise.all([learnFromRuns(pool, options, quietMs, signal, untilMs), this.#planFields()])
       // The cache only knows from the ports that runs cannot overlap.
       if ('reference' in learned && (!pool.isSerial || fixedPorts.length > 0)) cacheReference(this.#context, learned, fixedPorts)
       const lateWrite = 'reference' in learned ? await this.#search(learned, pool.isSerial, count < learningRoundsMax) : learned
@@ -125,6 +127,8 @@ class Explorer {
   ): Promise<LateWrite | undefined> {
     const { options } = this.#context
     await this.#planFields()
+    if (learned.firstOmitted !== undefined)
+      context.notice(`Learning used up its share of --for, so the steps from ${learned.firstOmitted} on are not tested. Increase --for.`)
     const { updates, faults } = selectPlans(learned.reference, options, this.fields?.plans)
     const plans = { updates, faults: faults.filter(({ kind }) => kind !== 'leader' || !isSerial) }
     options.onProgress?.({ type: 'planned', plans: updates.length + plans.faults.length, reference: learned.reference })

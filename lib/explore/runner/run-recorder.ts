@@ -24,6 +24,8 @@ export interface RunSpec {
   readonly patienceMs: number
   readonly isPatient?: true
   readonly lastStep?: string
+  /** The run ends before the first step for which this returns false. */
+  mayBegin?(name: string, earlier: readonly RecordedStep[]): boolean
   /**
    * If set, the run ends at the first step that the operator acts on. After the user's last step, the run waits this
    * long for the operator to act.

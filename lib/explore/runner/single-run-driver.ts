@@ -78,7 +78,8 @@ export class StepRunner implements RunState {
       const hasRest = this.spec.reference?.runs[0]?.steps.some(({ name }) => name === 'delete-rest')
       this.#script.push(...closingSteps(this.environment.options.steps, this.recorder, hasRest))
     }
-    return this.#script[steps.length]?.name
+    const name = this.#script[steps.length]?.name
+    return name === undefined || this.spec.mayBegin?.(name, steps) === false ? undefined : name
   }
 
   /** The result is a copy, because another plan may continue this run. */
