@@ -50,7 +50,9 @@ const allocationHeavyIfLarge = ['store', 'controller-manager', 'kubelet']
 const smallNodesMax = 100
 
 export function heapLimitsOf(config: ClusterConfig, actor: string): Partial<HeapLimits> {
-  const isLarge = config.runtime === 'simulated' && config.nodes > smallNodesMax
+  // With `threads: 'one'`, the store's thread also runs the API server and all controllers. Without nodes, they have little to do.
+  const isControlPlane = actor === 'store' && config.threads === 'one' && config.nodes > 0
+  const isLarge = isControlPlane || (config.runtime === 'simulated' && config.nodes > smallNodesMax)
   const isAllocationHeavy = allocationHeavyActors.includes(actor) || (isLarge && allocationHeavyIfLarge.includes(actor))
   const budgetBytes =
     config.threadMemoryBytes || (objectHolders.includes(actor) ? Math.max(holderBudgetBytesMin, neededBudgetOf(config)) : 0)
