@@ -47,7 +47,7 @@ const planners: readonly Planner[] = [
 const extendedPlansMax = 80
 
 /** Returns the best plan of each kind, and then the others. The kinds take turns, and a kind gets more turns while its plans rank high. */
-export function generatePlans(outline: RunOutline, { allGoOn = false } = {}): Plan[] {
+export function generatePlans(outline: RunOutline, { allGoOn = false, hasTimeLimit = true } = {}): Plan[] {
   const [countIds, countTargets] = [createCounter(), createCounter()]
   const named = planners.flatMap(planner =>
     planner(outline)
@@ -65,9 +65,13 @@ export function generatePlans(outline: RunOutline, { allGoOn = false } = {}): Pl
   const sorted = named.sort((a, b) => a.order - b.order)
   const kinds = new Set<string>()
   const firstOfEachKind = sorted.filter(({ plan }) => !kinds.has(plan.kind) && kinds.add(plan.kind))
-  return [...new Set([...firstOfEachKind, ...sorted])].map(({ plan }, position) =>
+  const plans = [...new Set([...firstOfEachKind, ...sorted])].map(({ plan }, position) =>
     withLastStep(outline, plan, allGoOn || position < extendedPlansMax)
   )
+  if (hasTimeLimit) return plans
+  // All plans will run. That is cheapest if those for early steps start the runs, so that the others can continue them.
+  const stepIndexOf = ({ step }: Plan): number => outline.steps.findIndex(({ name }) => name === step)
+  return [...plans.slice(0, kinds.size), ...plans.slice(kinds.size).sort((a, b) => stepIndexOf(a) - stepIndexOf(b))]
 }
 
 /** Returns a function that tells how often it has been called with a key. */

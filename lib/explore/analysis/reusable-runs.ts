@@ -3,8 +3,9 @@
 // A copy of the store would not do, because it lacks the operator's memory. So the operator keeps running, and the state must be exactly
 // the one in which the plan would begin. Findings are always confirmed in runs of their own.
 
-import { findAnomalies, findExcusedDifferences } from './anomalies.js'
+import { findAnomalies } from './anomalies.js'
 import { findPanics } from './crash-reports.js'
+import { differencesOf } from './differences-from-reference.js'
 import { normalizeRun, type Reference, type StepSample } from './fault-free-reference.js'
 import type { Plan, PlanKind } from './fault-plan.js'
 import type { RecordedRun, RecordedStep } from './recorded-run.js'
@@ -24,7 +25,10 @@ const isHealthy = ({ steps, exits, log }: RecordedRun): boolean =>
 export function hasFullyRecovered(reference: Reference, run: RecordedRun): boolean {
   const { plan, fired: _, ...withoutFault } = run
   if (plan === undefined || lastingKinds.includes(plan.kind) || !isHealthy(run)) return false
-  return findAnomalies(reference, withoutFault).length === 0 && findExcusedDifferences(reference, withoutFault).length === 0
+  const { step, state } = lastSampleOf(reference, run)
+  const expected = reference.steps.get(step.name)
+  if (expected === undefined || differencesOf(reference, expected, state).length > 0) return false
+  return findAnomalies(reference, withoutFault).every(({ isNote }) => isNote)
 }
 
 /** An upgrade never comes after another plan, because the old version runs its earlier steps. */

@@ -15,7 +15,10 @@ export function selectPlans(reference: Reference, options: SearchOptions, fields
   const faultPlansFor = (runs: readonly RecordedRun[]): Plan[] => {
     if (fields !== undefined) return []
     const outline = outlineOf(runs, (run, name) => normalizeObjectName(reference, run, name))
-    return generatePlans({ ...outline, hasOldVersion: upgradeFrom !== undefined }, { allGoOn: patterns !== undefined })
+    return generatePlans(
+      { ...outline, hasOldVersion: upgradeFrom !== undefined },
+      { allGoOn: patterns !== undefined, hasTimeLimit: options.forMs !== undefined }
+    )
   }
   const faults = faultPlansFor(reference.runs)
   const stepUpdates = buildUpdatePlans(options.steps).filter(({ step }) => reference.steps.has(step))
