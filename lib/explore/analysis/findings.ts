@@ -48,7 +48,9 @@ export interface Finding {
   readonly otherPlans: readonly string[]
   /** True if operators usually do this work only after their application has responded. */
   readonly mayNeedApplication?: boolean
-  /** True for a note that would be a finding, if the operator's calls had not failed. The exploration then has no verdict. */
+  /** True if a workload keeps a value from the old spec, although Kubernetes could change it. */
+  readonly isHeldBackRollout?: boolean
+  /** True for a note that would be a finding, if the operator had its application. The exploration then has no verdict. */
   readonly isBlocked?: true
   /** A run that shows the finding. It contains Secrets. */
   readonly run: RecordedRun

@@ -35,6 +35,7 @@ export { formatReportText } from './report-text.js'
 export { isBackgroundRequest, qualifiedResourceOf, stepsUser } from './request-classification.js'
 export { comesAfter, endsLike, hasFullyRecovered, mergeSteps } from './reusable-runs.js'
 export { estimateTimeLeftMs } from './time-estimate.js'
+export { accountForUnreadySample } from './unready-sample.js'
 export { FieldNotes, type FieldPlanInfo } from './updates/field-notes.js'
 export { causeOf, mergeUpdateFindings, referenceErrorsOf, type UpdateObservation } from './updates/findings.js'
 export {

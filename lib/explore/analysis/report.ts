@@ -184,7 +184,7 @@ export function buildExploreReport(exploration: ExplorationResult, { accepted, s
   const noReferenceReason = `stopped before learning what the operator does${ended === 'time' ? '; increase --for' : ''}`
   const doubts = reference === undefined ? [noReferenceReason] : noVerdictReasons(details, selection)
   if (exploration.findings.some(finding => finding.isBlocked && categoryOf(finding) === 'note'))
-    doubts.push("the operator's failed connections may explain a difference; see the notes")
+    doubts.push("the operator's failed connections or missing application may explain a difference; see the notes")
   return { result: details.findings.length > 0 ? 'failed' : doubts.length > 0 ? 'error' : 'passed', ...details, doubts }
 }
 

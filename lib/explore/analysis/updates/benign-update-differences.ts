@@ -9,6 +9,7 @@ import { isImmutableField, retentionReasonOf } from './immutable-fields.js'
 import { inMetadata, isStale, layerOf, objectOf, type UpdateComparison, valueIn } from './update-comparison.js'
 
 const zeroValues = [undefined, 'false', '0', '']
+const refusalPattern = /immutable|unsupported|not (supported|allowed|permitted|possible)|forbid|chang|remov|unset|modif|downgrad/i
 const inVariable = /\.env\[[^\]]*\]\./
 
 /** A typed Go client drops a field with a zero value when it writes the object. */
@@ -34,8 +35,10 @@ export function isUpdateArtifact(comparison: UpdateComparison, difference: State
 }
 
 /** Returns how the operator tells its user that it does not apply the update, if it does. */
-export function findRejection({ updated, fresh, previous }: UpdateComparison): string | undefined {
+export function findRejection({ updated, fresh, previous, undoesGuess }: UpdateComparison): string | undefined {
   const error = findNewStatusError(updated, fresh[0], previous)
+  // A mere error then means that the operator has accepted a bad value, and cannot get rid of it.
+  if (undoesGuess && !refusalPattern.test(error ?? '')) return undefined
   return error && `The status explains it: ${error}`
 }
 

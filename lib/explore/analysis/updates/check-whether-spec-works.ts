@@ -45,7 +45,7 @@ interface Workload extends ApiObject {
   readonly status?: { readonly readyReplicas?: number; readonly phase?: string; readonly conditions?: readonly Record<string, unknown>[] }
 }
 
-function isUnready({ apiVersion, kind, spec, status }: Workload): boolean {
+export function isUnready({ apiVersion, kind, spec, status }: Workload): boolean {
   if (apiVersion === 'apps/v1' && ['Deployment', 'StatefulSet'].includes(kind)) return (status?.readyReplicas ?? 0) < (spec?.replicas ?? 0)
   if (apiVersion !== 'v1' || kind !== 'Pod' || status?.phase === 'Succeeded') return false
   return status?.conditions?.some(condition => condition.type === 'Ready' && condition.status === 'True') !== true

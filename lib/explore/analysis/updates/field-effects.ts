@@ -11,8 +11,11 @@ export function hasEffect(reference: Reference, original: StepSample, edited: St
     [original.normalized, ...reference.inputRuns.map(run => normalizeRun(reference, run))].some(normalized =>
       normalized.run.steps.some(step => step.name === original.step.name && normalized.commands(step).has(command))
     )
+  // Within one run, a file with a random password in it changes only if the operator rewrites it.
+  const isMasked = (field: string): boolean => original.normalized !== edited.normalized || !field.includes(' .data.')
+  const maskedFields = new Set([...reference.maskedFields].filter(isMasked))
   return (
-    differencesFromFreshStart(reference, [original], edited).some(
+    differencesFromFreshStart({ ...reference, maskedFields }, [original], edited).some(
       item => item.path?.startsWith('.status') || !(isOwn(item.key) || mayBeDigest(item))
     ) || ![...edited.normalized.commands(edited.step).keys()].every(isUsual)
   )

@@ -72,6 +72,7 @@ function findingOf(sightings: readonly Sighting[], updatedKeys: ReadonlySet<stri
     ...(manifests !== undefined && { manifests }),
     ...{ withFault: { times: 0, of: 0 }, withoutFault: { times, of: times } },
     otherPlans: distinct(item => item.observation.change.id).filter(id => id !== change.id),
+    isHeldBackRollout: lead.isIgnored === true && !lead.isImmutable && workloadKindPattern.test(lead.difference?.key ?? ''),
     mayNeedApplication: isNeverUpdated(lead, updatedKeys) && workloadKindPattern.test(lead.difference?.key ?? '')
   }
 }

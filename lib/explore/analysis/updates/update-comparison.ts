@@ -19,6 +19,8 @@ export interface UpdateComparison {
   readonly storedFresh?: StepSample | undefined
   /** True if the spec before the update could not work, so that the update should repair the state. */
   readonly isRecovery: boolean
+  /** True if the update takes back an arbitrary text. */
+  readonly undoesGuess?: boolean | undefined
 }
 
 export function differencesFromFreshStart(

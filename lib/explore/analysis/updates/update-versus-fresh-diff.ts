@@ -35,6 +35,8 @@ export interface UpdateSymptom {
   readonly excuse?: string | undefined
   readonly difference?: StateDifference
   readonly isImmutable?: boolean
+  /** True if the value is still that of the old spec. */
+  readonly isIgnored?: boolean
 }
 
 export interface UpdateDiff {
@@ -136,6 +138,7 @@ function symptomOf(comparison: UpdateComparison, difference: StateDifference): D
         : formatDifference(difference, updated.normalized, fresh[0].normalized),
     harm: describeFailingRequest(updated.normalized, updated.step) ?? (harm || undefined),
     isImmutable,
+    isIgnored,
     difference
   }
 }

@@ -76,7 +76,15 @@ export function evaluateUpdate(reference: Reference, steps: UpdateSteps, runs: U
   if (isUnchecked && steps.undo === undefined) return { ...verdict, skipReason: 'its spec does not work from a fresh start either' }
   if (forward.symptoms.some(isBugSymptom) || reverted === undefined) return { ...verdict, isUnchecked }
   const previous = isRecovery ? after : first
-  const backward = diffUpdate(reference, { updated: reverted, fresh: [before], previous, oldFresh: first, storedFresh, isRecovery })
+  const backward = diffUpdate(reference, {
+    updated: reverted,
+    fresh: [before],
+    previous,
+    oldFresh: first,
+    storedFresh,
+    isRecovery,
+    undoesGuess: steps.isGuess
+  })
   const excused = [forward, backward].flatMap(diff => diff.excused ?? [])
   if (backward.symptoms.some(isBugSymptom) || (forward.symptoms.length === 0 && backward.symptoms.length > 0))
     return { ...verdict, ...backward, excused, step: reverted.step.name }
