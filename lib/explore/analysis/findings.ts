@@ -48,8 +48,6 @@ export interface Finding {
   readonly otherPlans: readonly string[]
   /** True if operators usually do this work only after their application has responded. */
   readonly mayNeedApplication?: boolean
-  /** True if a workload keeps a value from the old spec, although Kubernetes could change it. */
-  readonly isHeldBackRollout?: boolean
   /** True for a note that would be a finding, if the operator had its application. The exploration then has no verdict. */
   readonly isBlocked?: true
   /** A run that shows the finding. It contains Secrets. */

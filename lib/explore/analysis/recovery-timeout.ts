@@ -56,3 +56,12 @@ export function realTimeNotices(runs: readonly Pick<RecordedRun, 'followsClock'>
       'Build a Go operator with the flag from `kabuki clock go-flag`, or pass --clock for a Node operator.'
   ]
 }
+
+/** Returns a notice if the clock may have caused a timeout in one of these runs. */
+export function clockTimeoutNotices(runs: readonly Pick<RecordedRun, 'followsClock' | 'log'>[]): string[] {
+  if (!runs.some(({ followsClock, log }) => followsClock && /deadline.?exceeded|timed out waiting|TimeoutError/i.test(log))) return []
+  return [
+    "A finding's log shows a timeout. The clock can cause one in a gRPC call, in a call that takes over 2 s, or in a wait " +
+      'that begins at startup. To rule that out, replay the finding with --no-clock.'
+  ]
+}

@@ -141,7 +141,10 @@ export async function learnFromRuns(
     throw new ExploreError(
       'disagree',
       `${runs.length} runs without faults ended in different states:\n${learned.differences.join('\n')}`,
-      'If these differences are expected, pass them to --ignore. Otherwise the operator has a race even without faults.',
+      withFailedCalls(
+        runs[0] as RecordedRun,
+        'If these differences are expected, pass them to --ignore. Otherwise the operator has a race even without faults.'
+      ),
       runs.at(-1)?.log
     )
   }

@@ -4,7 +4,6 @@
 import { memoizeByObject } from '../../runtime/std/index.js'
 import {
   accountForFailedCalls,
-  accountForUnreadySample,
   comesAfter,
   estimateTimeLeftMs,
   type Finding,
@@ -88,9 +87,9 @@ export class Search implements TrialRunner {
   get findings(): Finding[] {
     const defects = findReferenceDefects(this.#learned.reference, this.#patientRuns)
     const others = [...this.#updates.findings, ...this.trials.findings].filter(({ id }) => !defects.some(defect => defect.id === id))
-    return [...defects, ...others]
-      .map(finding => accountForFailedCalls(this.trials.reference, finding, this.#updates.passedDespiteFailedCalls))
-      .map(finding => accountForUnreadySample(this.trials.reference, finding))
+    return [...defects, ...others].map(finding =>
+      accountForFailedCalls(this.trials.reference, finding, this.#updates.passedDespiteFailedCalls)
+    )
   }
 
   /** Resolves when all plans have run or the signal aborts. If a late write is missing from the reference, it resolves to that write. */

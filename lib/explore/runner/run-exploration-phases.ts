@@ -7,7 +7,7 @@ import { setMaxListeners } from 'node:events'
 import { availableParallelism, freemem } from 'node:os'
 import { busyDetectionWarning, isProgramBusy } from '../../runtime/platform/index.js'
 import { canIsolate } from '../../testing/index.js'
-import { describeFailedCalls } from '../analysis/index.js'
+import { clockTimeoutNotices, describeFailedCalls } from '../analysis/index.js'
 import { cacheReference, searchWithCachedReference } from './cached-reference-search.js'
 import { ClusterPool } from './cluster-pool.js'
 import { type LateWrite, type LearnedReference, learnFromRuns, probeOperator } from './learn-from-fault-free-runs.js'
@@ -67,7 +67,11 @@ export async function runExploration(input: SearchOptions): Promise<Exploration>
     reference: search?.trials.reference,
     plans,
     findings,
-    notices: [...notices, ...describeFailedCalls(runs.flatMap(({ steps }) => steps))],
+    notices: [
+      ...notices,
+      ...describeFailedCalls(runs.flatMap(({ steps }) => steps)),
+      ...clockTimeoutNotices(findings.flatMap(({ verdict, run }) => (verdict === 'note' ? [] : run)))
+    ],
     excused: [...(search?.excused ?? [])].sort(),
     ...(rights && { rights }),
     ...(explorer.fields && { rejectedFields: explorer.fields.rejected }),

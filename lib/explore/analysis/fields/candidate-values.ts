@@ -60,6 +60,8 @@ function numberCandidates(
 /** Returns a small value with the required fields. It may not be valid. */
 export function minimalValueOf(name: string, schema: FieldSchema | undefined, depth = 0): unknown {
   if (schema === undefined || depth > depthMax) return {}
+  // A pod template that the sample lacks is merged into the operator's own. A container would hide that another field has no effect.
+  if (name === 'containers' && depth > 0 && schema.type === 'array') return []
   if (schema.type === 'array') return [minimalValueOf(name, schema.items, depth + 1)]
   if (schema.type !== 'object') return schema.default ?? scalarCandidates(name, schema, undefined)[0] ?? {}
   if (isContainerSchema(schema)) return { name: 'kabuki', image: 'example.com/kabuki:1' }

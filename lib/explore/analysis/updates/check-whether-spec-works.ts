@@ -4,6 +4,7 @@ import { type ApiObject, isCustomResource, isMap } from '../../../kubernetes/obj
 import type { StepSample } from '../fault-free-reference.js'
 import type { NormalizedRun } from '../normalized-run.js'
 import { describeFailingRequest } from '../offending-write.js'
+import { describeLateMount } from './late-mounts.js'
 
 export const errorTextPattern =
   /invalid|immutable|unsupported|not (?:supported|allowed|permitted|found|possible)|can(?:no|')t|unable|refus|reject|forbid|denied|error|fail|ignor|degrad/i
@@ -68,12 +69,12 @@ export function isSpecBroken(sample: StepSample, baseline: StepSample): boolean 
 /** Describes why a spec does not work, unless the operator explains that itself or the spec refers to an object that kabuki made up. */
 export function describeSilentFailure(sample: StepSample, baseline: StepSample): string | undefined {
   const { normalized, step } = sample
-  if (!isSpecBroken(sample, baseline) || findNewStatusError(sample, baseline) !== undefined) return undefined
-  const unready = step.objects.find(isUnready)
+  if (!isSpecBroken(sample, baseline)) return describeLateMount(baseline) === undefined ? describeLateMount(sample) : undefined
+  const specs = JSON.stringify(userObjectsIn(sample).map(object => (object as Workload).spec))
+  if (findNewStatusError(sample, baseline) !== undefined || specs.includes('"kabuki')) return undefined
+  // A pod that is not ready says little by itself, because it may need more nodes.
   const missing = childrenIn(baseline).find(key => !sample.state.has(key))
-  if (JSON.stringify(userObjectsIn(sample).map(object => (object as Workload).spec)).includes('"kabuki')) return undefined
-  if (unready === undefined) return describeFailingRequest(normalized, step)
-  return `${normalized.names.key(unready)} is not ready${missing === undefined ? '' : `, and ${missing} is missing`}`
+  return describeFailingRequest(normalized, step) ?? (missing && `${missing} is missing`)
 }
 
 /**

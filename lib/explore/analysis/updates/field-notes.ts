@@ -52,7 +52,7 @@ export class FieldNotes {
 
   add(plan: FieldPlanInfo, verdict: UpdateVerdict): void {
     if (verdict.skipReason !== undefined) return
-    if (verdict.isUnchecked && !plan.mayNotWork) this.#addNotWorking(plan, verdict)
+    if ((verdict.isUnchecked || verdict.problem) && !plan.mayNotWork) this.#addNotWorking(plan, verdict)
     if (!verdict.hasNoEffect) {
       this.#effects.set(plan.field, true)
       this.#ignoredByField.delete(plan.field)

@@ -3,7 +3,7 @@
 import { addToMultimap, firstLines } from '../../../runtime/std/index.js'
 import type { Finding } from '../findings.js'
 import type { StateDifference } from '../oracle.js'
-import type { UpdateSymptom } from './update-versus-fresh-diff.js'
+import { type UpdateSymptom, workloadKindPattern } from './update-versus-fresh-diff.js'
 import { isBugSymptom, type UpdateVerdict } from './update-versus-fresh-verdict.js'
 
 /** What one update showed. */
@@ -22,7 +22,6 @@ interface Sighting {
 }
 
 const linesMax = 8
-const workloadKindPattern = /^(Pod|Deployment|StatefulSet|DaemonSet) /
 
 /** `updatedKeys` has the objects that the operator changed in any update. If it never changes one, that is one bug for all its fields. */
 export const causeOf = (symptom: UpdateSymptom, updatedKeys: ReadonlySet<string>): string =>
@@ -32,7 +31,7 @@ const isNeverUpdated = ({ oracle, difference, isImmutable }: UpdateSymptom, upda
   oracle === 'update' && !isImmutable && difference?.path !== undefined && !updatedKeys.has(difference.key)
 
 export function mergeUpdateFindings(observations: readonly UpdateObservation[], updatedKeys: ReadonlySet<string>): Finding[] {
-  const [bugs, notes] = [new Map<string, Sighting[]>(), new Map<string, Sighting[]>()]
+  const bugs = new Map<string, Sighting[]>()
   const causesById = new Map<string, string>() // An id keeps its first cause, so that no two findings have the same id.
   for (const observation of observations) {
     const { symptoms } = observation.verdict
@@ -41,7 +40,6 @@ export function mergeUpdateFindings(observations: readonly UpdateObservation[], 
       if (!causesById.has(symptom.id)) causesById.set(symptom.id, causeOf(symptom, updatedKeys))
       addToMultimap(bugs, causesById.get(symptom.id) as string, { observation, symptom })
     }
-    if (bugSymptoms.length === 0) for (const symptom of symptoms) addToMultimap(notes, symptoms[0]?.cause ?? '', { observation, symptom })
   }
   // Objects of one kind that go wrong in exactly the same updates are built by the same code.
   const groups = new Map<string, Sighting[][]>()
@@ -54,8 +52,22 @@ export function mergeUpdateFindings(observations: readonly UpdateObservation[], 
   }
   return [
     ...[...groups.values()].map(group => findingOf(group.flat(), updatedKeys)),
-    ...[...notes.values()].map(sightings => noteOf(findingOf(sightings, updatedKeys), sightings[0]?.symptom.excuse))
+    ...groupNotes(observations).map(sightings => noteOf(findingOf(sightings, updatedKeys), (sightings[0] as Sighting).symptom))
   ]
+}
+
+/** Excused differences share a note if they have the same object and reason. Next to a bug, only those that block a verdict get one. */
+function groupNotes(observations: readonly UpdateObservation[]): Sighting[][] {
+  const notes = new Map<string, Sighting[]>()
+  for (const observation of observations) {
+    const { symptoms } = observation.verdict
+    const hasBug = observation.status !== 'note' && symptoms.some(isBugSymptom)
+    for (const symptom of symptoms.filter(({ isBlocked }) => isBlocked || !hasBug)) {
+      const { excuse, difference, cause } = symptom.isBlocked ? symptom : (symptoms[0] as UpdateSymptom)
+      addToMultimap(notes, excuse === undefined ? cause : `${difference?.key} ${excuse}`, { observation, symptom })
+    }
+  }
+  return [...notes.values()]
 }
 
 function findingOf(sightings: readonly Sighting[], updatedKeys: ReadonlySet<string>): Finding {
@@ -72,14 +84,17 @@ function findingOf(sightings: readonly Sighting[], updatedKeys: ReadonlySet<stri
     ...(manifests !== undefined && { manifests }),
     ...{ withFault: { times: 0, of: 0 }, withoutFault: { times, of: times } },
     otherPlans: distinct(item => item.observation.change.id).filter(id => id !== change.id),
-    isHeldBackRollout: lead.isIgnored === true && !lead.isImmutable && workloadKindPattern.test(lead.difference?.key ?? ''),
     mayNeedApplication: isNeverUpdated(lead, updatedKeys) && workloadKindPattern.test(lead.difference?.key ?? '')
   }
 }
 
-const noteOf = (finding: Finding, why = 'It did not happen again when the run was repeated.'): Finding => ({
-  ...finding,
-  ...{ id: `note:${finding.id}`, ids: finding.ids.map(id => `note:${id}`), verdict: 'note', why }
+/** A blocked note keeps its ids, so that it can be accepted. */
+const noteOf = (
+  finding: Finding,
+  { excuse: why = 'It did not happen again when the run was repeated.', isBlocked }: UpdateSymptom
+): Finding => ({
+  ...{ ...finding, verdict: 'note', why },
+  ...(isBlocked ? { isBlocked } : { id: `note:${finding.id}`, ids: finding.ids.map(id => `note:${id}`) })
 })
 
 /** Returns the differences in which the reference itself is wrong. */

@@ -11,6 +11,7 @@ import { formatDifference } from '../oracles/state-mismatch.js'
 import { findRejection, isUpdateArtifact, noteReasonOf } from './benign-update-differences.js'
 import { lastRejectedRequest } from './check-whether-spec-works.js'
 import { isImmutableField } from './immutable-fields.js'
+import { describeUnreadySample } from './unready-sample.js'
 import {
   differencesFromFreshStart,
   inMetadata,
@@ -35,8 +36,8 @@ export interface UpdateSymptom {
   readonly excuse?: string | undefined
   readonly difference?: StateDifference
   readonly isImmutable?: boolean
-  /** True if the value is still that of the old spec. */
-  readonly isIgnored?: boolean
+  /** True if only a run with the application can tell whether this is a bug. */
+  readonly isBlocked?: true
 }
 
 export interface UpdateDiff {
@@ -62,11 +63,12 @@ export function diffUpdate(reference: Reference, input: UpdateComparison): Updat
   const symptoms: DifferenceSymptom[] = []
   for (const layer of layers) {
     // Pods derive from their template, and statuses derive from both. So a bug explains the later layers.
-    if (symptoms.some(({ excuse }) => excuse === undefined)) break
+    if (symptoms.some(({ excuse, isBlocked }) => excuse === undefined || isBlocked)) break
     const earlier = symptoms.filter(({ difference }) => layerOf(comparison, difference) !== 'spec')
     const own = differences
       .filter(item => layerOf(comparison, item) === layer && !earlier.some(({ difference }) => followsFrom(comparison, item, difference)))
       .map(item => ({ ...symptomOf(comparison, item), excuse: noteReasonOf(comparison, item, rejection) }))
+      .map(symptom => (isWriteRejected ? symptom : accountForUnreadySample(comparison, symptom)))
     symptoms.push(...own.map(symptom => withSharedCause(symptom, own, isWriteRejected)))
   }
   const excused = [...all.filter(item => !differences.includes(item)), ...symptoms.flatMap(item => (item.excuse ? item.difference : []))]
@@ -76,6 +78,17 @@ export function diffUpdate(reference: Reference, input: UpdateComparison): Updat
     hasOtherSpec,
     isRejected: rejection !== undefined || isWriteRejected
   }
+}
+
+export const workloadKindPattern = /^(Pod|Deployment|StatefulSet|DaemonSet) /
+
+/** Operators start no rollout before the previous one has finished. */
+function accountForUnreadySample(comparison: UpdateComparison, symptom: DifferenceSymptom): DifferenceSymptom {
+  const { difference, isImmutable } = symptom
+  const isHeldBack = workloadKindPattern.test(difference.key) && !isImmutable && isStale(comparison, difference)
+  if (!isHeldBack || symptom.excuse !== undefined) return symptom
+  const excuse = describeUnreadySample(comparison.fresh[0])
+  return excuse === undefined ? symptom : { ...symptom, excuse, isBlocked: true }
 }
 
 /** Whether a difference only repeats one from an earlier layer: it has the same values, or its object belongs to the other. */
@@ -138,7 +151,6 @@ function symptomOf(comparison: UpdateComparison, difference: StateDifference): D
         : formatDifference(difference, updated.normalized, fresh[0].normalized),
     harm: describeFailingRequest(updated.normalized, updated.step) ?? (harm || undefined),
     isImmutable,
-    isIgnored,
     difference
   }
 }

@@ -212,7 +212,8 @@ export class UpdateTrials {
 
   async #attemptField(plan: UpdatePlan & FieldPlanInfo, routes: UpdateRoutes): Promise<UpdateAttempt> {
     const attempt = await (plan.startsFromSample ? this.#attemptEditOfSample(plan, routes) : this.#attempt(routes, 'in-turn'))
-    if (attempt.verdict.hasNoEffect !== undefined) this.#fieldNotes.add(plan, attempt.verdict)
+    const { hasNoEffect, symptoms } = attempt.verdict
+    if (hasNoEffect !== undefined || symptoms.some(isBugSymptom)) this.#fieldNotes.add(plan, attempt.verdict)
     return attempt
   }
 
