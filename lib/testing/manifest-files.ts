@@ -19,6 +19,9 @@ export type Customize = (files: readonly ManifestFile[], kustomization: Kubernet
 
 const kustomizations = ['kustomization.yaml', 'kustomization.yml', 'Kustomization']
 const depthMax = 8 // The depth is limited because a kustomization may list itself.
+const cachedLengthMin = 32 << 10
+const cacheLengthMax = 16 << 20
+const documentsByText = new Map<string, unknown>()
 
 interface Reader {
   readonly customize: Customize | undefined
@@ -105,8 +108,17 @@ export function toManifest(source: string, value: unknown): KubernetesObject {
 
 export function readYamlFile(file: string): readonly KubernetesObject[] {
   try {
-    return readDocuments(decodeTextFile(fs.readFileSync(file))) as readonly KubernetesObject[]
+    return parseWithCache(decodeTextFile(fs.readFileSync(file))) as readonly KubernetesObject[]
   } catch (error) {
     throw new Error(`${file}: ${(error as Error).message}`)
   }
+}
+
+/** A large CRD takes a second to parse, and every cluster of a test suite or an exploration reads it again. */
+function parseWithCache(text: string): unknown {
+  if (text.length < cachedLengthMin) return readDocuments(text)
+  const documents = documentsByText.get(text) ?? readDocuments(text)
+  if ([...documentsByText.keys()].reduce((sum, key) => sum + key.length, text.length) <= cacheLengthMax)
+    documentsByText.set(text, documents)
+  return structuredClone(documents)
 }
