@@ -125,7 +125,12 @@ function checkTooManyDeletions(
 }
 
 /** The code that applies an old spec is not the finalizer that repeats an old deletion, so each is a bug of its own. */
-const asCausedByOldSpec = (symptom: Symptom): Symptom => ({ ...symptom, id: `${symptom.id}:old-spec`, formerIds: [symptom.id] })
+const asCausedByOldSpec = (symptom: Symptom): Symptom => ({
+  ...symptom,
+  id: `${symptom.id}:old-spec`,
+  title: `${symptom.title} for an old spec`,
+  formerIds: [symptom.id]
+})
 
 /**
  * Returns how many more objects with this key the run had than the reference at the start of the step. They were

@@ -28,6 +28,8 @@ export interface UpdateRuns {
   readonly oldFresh?: RecordedRun | undefined
   /** A fresh start with the objects from `storedObjectsOf`. */
   readonly storedFresh?: RecordedRun | undefined
+  /** Compares the states even if the update never settles. An operator may keep trying a change that it cannot make. */
+  readonly mayBeUnsettled?: boolean
 }
 
 /** Describes the first step that shows a bug. If no step does, the symptoms are only notes. */
@@ -51,7 +53,8 @@ export function evaluateUpdate(reference: Reference, steps: UpdateSteps, runs: U
   const { fresh, updated } = runs
   const latest = fresh.at(-1) as RecordedRun
   const failure = failureIn(reference, latest) ?? (updated && failureIn(reference, updated))
-  if (failure !== undefined) return failure
+  const isTolerated = runs.mayBeUnsettled && failure?.run === updated && failure?.symptoms[0]?.oracle === 'restless'
+  if (failure !== undefined && !isTolerated) return failure
   const [first, ...others] = fresh.flatMap(run => sampleOf(reference, run, steps.fresh) ?? [])
   if (first === undefined) return skippedVerdict(reference, latest)
   const [oldFresh, storedFresh] = [runs.oldFresh, runs.storedFresh].map(run => run && sampleOf(reference, run, run.steps.at(-1)?.name))

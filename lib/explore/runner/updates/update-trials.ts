@@ -164,7 +164,8 @@ export class UpdateTrials {
       isFreshWrong ? undefined : this.#routes.runUpdated(routes, first.fresh, priority, patienceMs),
       stored && this.#routes.runFresh(stored, priority)
     ])
-    const runs = { fresh: [first.fresh, secondFresh], oldFresh: first.oldFresh, storedFresh }
+    const mayBeUnsettled = first.verdict.symptoms[0]?.difference !== undefined
+    const runs = { fresh: [first.fresh, secondFresh], oldFresh: first.oldFresh, storedFresh, mayBeUnsettled }
     const verdict = evaluateUpdate(this.#reference, routes.steps, { ...runs, updated })
     const before = isFreshWrong ? first.verdict : evaluateUpdate(this.#reference, routes.steps, { ...runs, updated: first.verdict.run })
     const symptoms = verdict.symptoms.filter(item => isBugSymptom(item) && before.symptoms.some(({ id }) => id === item.id))
