@@ -59,7 +59,7 @@ export function buildFindingTrace({ run, title, lines, step, id }: Finding): str
  */
 function visibleRangeOf(run: RecordedRun, step: string, clock: ToTraceTime): { readonly fromUs: number; readonly toUs: number } {
   const { changes = [], requests = [] } = run.steps.find(({ name }) => name === step) ?? {}
-  const fault = run.marks.find(({ what }) => what === 'fault')
+  const fault = run.marks.findLast(({ what }) => what === 'fault')
   const revisions = new Set(changes.map(({ revision }) => revision))
   const lastOf = (timed: readonly { readonly atMs: number }[]): number => timed.reduce((last, { atMs }) => Math.max(last, atMs), 0)
   const changedMs =

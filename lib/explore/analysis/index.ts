@@ -30,7 +30,7 @@ export type { OperatorExit, RecordedRun, RecordedStep, RunPhase, StoreChange, Ti
 export { clockTimeoutNotices, findWaitEndMs, realTimeNotices, recoveryTimeoutFor, usualTimerMsMax } from './recovery-timeout.js'
 export { findReferenceDefects } from './reference-defects.js'
 export { outlineOf } from './reference-run-outline.js'
-export { buildErrorReport, buildExploreReport, type Report, type ReportedError } from './report.js'
+export { acceptingIdsOf, buildErrorReport, buildExploreReport, type Report, type ReportedError } from './report.js'
 export { formatReportText } from './report-text.js'
 export { isBackgroundRequest, qualifiedResourceOf, stepsUser } from './request-classification.js'
 export { comesAfter, endsLike, hasFullyRecovered, mergeSteps } from './reusable-runs.js'

@@ -25,8 +25,6 @@ export interface RecordedRun {
   readonly patienceMs: number
   /** Set if this is a rerun to confirm an anomaly, in which the operator got the longest possible time to recover. */
   readonly isPatient?: true
-  /** Set if the run began where the run of another plan ended. */
-  readonly isContinued?: true
   /** Set if the operator follows the cluster's clock, so that idle time was skipped. Only the run's `ms` is then real time. */
   readonly followsClock?: true
   /** The end of the operator's output. */

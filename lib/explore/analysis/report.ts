@@ -114,6 +114,7 @@ export interface ExplorationResult {
   readonly findings: readonly Finding[]
   readonly rights?: PermissionReport
   readonly excused?: readonly string[]
+  readonly firstOmitted?: string | undefined
   readonly rejectedFields?: readonly string[]
   readonly notices: readonly string[]
   readonly ms: number
@@ -143,7 +144,7 @@ export const buildErrorReport = (error: ReportedError, tookMs: number): Report =
 })
 
 export function buildExploreReport(exploration: ExplorationResult, { accepted, selection, artifactsOf }: ReportOptions): Report {
-  const { reference, rights, excused = [] } = exploration
+  const { reference, rights, firstOmitted, excused = [] } = exploration
   const categoryOf = (finding: Finding): string =>
     acceptingIdsOf(finding).some(id => accepted.includes(id)) ? 'accepted' : finding.verdict
   const broadIdNotices = accepted.flatMap(id => {
@@ -176,7 +177,7 @@ export function buildExploreReport(exploration: ExplorationResult, { accepted, s
       accepted: findingsIn('accepted'),
       notes: findingsIn('note')
     },
-    notFound: ended === 'done' && selection === 'all' ? accepted.filter(id => !found.has(id)) : [],
+    notFound: ended === 'done' && selection === 'all' && firstOmitted === undefined ? accepted.filter(id => !found.has(id)) : [],
     ...{ plans, ...fieldCoverageOf(exploration), ...(rights && reference && { rights }), excused },
     notTried: notTriedOf(exploration, selection),
     notices: [...exploration.notices, ...broadIdNotices]
@@ -185,10 +186,11 @@ export function buildExploreReport(exploration: ExplorationResult, { accepted, s
   const doubts = reference === undefined ? [noReferenceReason] : noVerdictReasons(details, selection)
   if (exploration.findings.some(finding => finding.isBlocked && categoryOf(finding) === 'note'))
     doubts.push("the operator's failed connections or missing application may explain a difference; see the notes")
+  if (firstOmitted !== undefined) doubts.push(`there was no time for step ${firstOmitted}; increase --for`)
   return { result: details.findings.length > 0 ? 'failed' : doubts.length > 0 ? 'error' : 'passed', ...details, doubts }
 }
 
-const acceptingIdsOf = ({ verdict, isBlocked, ids, formerIds = [] }: Finding): readonly string[] =>
+export const acceptingIdsOf = ({ verdict, isBlocked, ids, formerIds = [] }: Finding): readonly string[] =>
   verdict === 'note' && !isBlocked ? [] : [...ids, ...formerIds]
 
 function notTriedOf({ plans, rejectedFields, rights }: ExplorationResult, selection: ReportOptions['selection']): string[] {

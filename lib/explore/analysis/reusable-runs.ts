@@ -14,7 +14,7 @@ import { isUserObject } from './updates/check-whether-spec-works.js'
 import { differencesFromFreshStart } from './updates/update-comparison.js'
 
 /** These faults leave another process, a later time or another history behind. */
-const lastingKinds: readonly PlanKind[] = ['leader', 'upgrade', 'rest', 'silent', 'old-list', 'drift']
+const lastingKinds: readonly PlanKind[] = ['kill', 'down', 'leader', 'upgrade', 'rest', 'silent', 'old-list', 'drift']
 
 const isHealthy = ({ steps, exits, log }: RecordedRun): boolean =>
   steps.every(({ isAtRest, isUnseen, refusal, restart }) => isAtRest && !isUnseen && (refusal ?? restart) === undefined) &&

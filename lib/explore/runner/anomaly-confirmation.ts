@@ -106,10 +106,6 @@ export class AnomalyConfirmer {
     this.#reference = { ...this.#reference, knownErrors: this.#referenceErrors }
   }
 
-  hasUnconfirmedAnomaly(run: RecordedRun): boolean {
-    return this.#keysOf({ first: run, replays: [] }, run).some(key => !this.#confirmed.has(key))
-  }
-
   /** Confirms the run's anomalies, and resolves to whether it had any. */
   async confirmAnomalies(first: RecordedRun): Promise<boolean> {
     if (findAnomalies(this.#reference, first).length === 0) return false

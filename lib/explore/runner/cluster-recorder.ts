@@ -65,6 +65,7 @@ export class ClusterRecorder {
   readonly #programKeys = new Set<string>()
   /** The reason of each Warning Event, by its revision. Warnings about conflicts are left out. */
   readonly #warnings = new Map<number | undefined, string>()
+  readonly #newRequests: HistoryEntry[] = []
   #sequence = 0
 
   constructor(cluster: RunningCluster, group: string, baseline: Baseline, since: number, always: CheckOptions['always'] = {}) {
@@ -98,6 +99,7 @@ export class ClusterRecorder {
     await this.#pullChanges()
     const locks = [...this.leaderLocks.values()]
     for (const entry of entries) {
+      if (isOperator(entry)) this.#newRequests.push(entry)
       if (entry.denied === undefined && locks.some(lock => isRequestFor(entry, lock))) continue
       if (isOperator(entry)) this.operatorRequests.push(entry)
       if (!isRead(entry)) this.history.push(entry)
@@ -132,6 +134,11 @@ export class ClusterRecorder {
       changes: this.changes.slice(from.changes),
       objects: [...this.#touched.values()]
     }
+  }
+
+  /** Returns the operator's requests since the last call, including those for its leader lock. */
+  takeRequests(): HistoryEntry[] {
+    return this.#newRequests.splice(0)
   }
 
   /** Deletes the leader locks, so that the next process need not wait for them to expire. */

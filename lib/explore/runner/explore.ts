@@ -170,6 +170,7 @@ function exploreWithSettings(options: ExploreOptions, settings: OperatorSettings
     ...options,
     ...commandLine,
     cache: createCache(options, settings),
+    accepted: readAccepted(options.accept),
     steps: workload.steps,
     program,
     secrets: installation.deployment ? secretsOf(installation.deployment) : [],
@@ -190,7 +191,7 @@ async function runAndBuildReport(
   notify: (text: string) => void
 ): Promise<Report> {
   const { clock, accept, out, ...rest } = options
-  const accepted = accept === undefined ? [] : readAccepted(accept)
+  const accepted = readAccepted(accept)
   const exploration = await exploreWithFallback(options, commandLine, notify)
   const notices = [...exploration.notices, ...realTimeNotices(exploration.reference?.runs ?? [], clock)]
   return buildExploreReport(
@@ -281,7 +282,8 @@ function validateOptions(options: ExploreOptions): void {
 export const jobsMax = 64
 
 /** The file has one id per line. `#` starts a comment. */
-function readAccepted(file: string): string[] {
+function readAccepted(file: string | undefined): string[] {
+  if (file === undefined) return []
   const stats = fs.statSync(file, { throwIfNoEntry: false })
   if (stats?.isFile() !== true) throw new Error(`file ${file} not found: create it, with one accepted finding id per line`)
   if (stats.size > acceptBytesMax) throw new Error(`${file} is larger than ${acceptBytesMax >> 20} MiB`)

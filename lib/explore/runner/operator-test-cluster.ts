@@ -91,7 +91,7 @@ export class ExploreWorker implements RunEnvironment {
       this.needsReplacement = runner.record.isApplying
     })
     const fixedPorts = (spec.plan ?? spec.route) === undefined ? this.operator.fixedPorts() : []
-    const operatorRequests = runner.recorder.operatorRequests.filter(({ user }) => user !== this.#oldVersion?.user)
+    const operatorRequests = runner.recorder.takeRequests().filter(({ user }) => user !== this.#oldVersion?.user)
     return { run: runner.run, operatorRequests, lateWrites: runner.lateWrites, fixedPorts }
   }
 

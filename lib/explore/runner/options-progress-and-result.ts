@@ -19,6 +19,8 @@ export interface SearchOptions extends Pick<CheckOptions, 'always' | 'eventually
   readonly cluster?: StartOptions
   /** Called once for each cluster, before the operator starts. What it creates is never deleted. */
   setup?(cluster: RunningCluster): unknown
+  /** The ids of the accepted findings. */
+  readonly accepted?: readonly string[]
   readonly ignore?: readonly string[]
   /** The total time limit, including learning and confirming. */
   readonly forMs?: number
@@ -65,6 +67,8 @@ export interface Exploration {
   readonly findings: readonly Finding[]
   readonly notices: readonly string[]
   readonly excused: readonly string[]
+  /** The first step that there was no time to learn. */
+  readonly firstOmitted?: string | undefined
   /** With `fields`, the fields for which the API accepted no value. */
   readonly rejectedFields?: readonly string[]
   /** Set only if the operator ran with its own roles. */

@@ -3,6 +3,7 @@
 
 import { memoizeByObject } from '../../runtime/std/index.js'
 import {
+  acceptingIdsOf,
   accountForFailedCalls,
   comesAfter,
   estimateTimeLeftMs,
@@ -51,6 +52,7 @@ const faultFreeRuns = 8
 
 export class Search implements TrialRunner {
   readonly trials: AnomalyConfirmer
+  readonly firstOmitted: string | undefined
   readonly excused = new Set<string>()
   /** The runs that confirm the reference's own defects. */
   readonly #patientRuns: RecordedRun[] = []
@@ -68,6 +70,7 @@ export class Search implements TrialRunner {
   readonly #abortController = new AbortController()
   readonly #signal: AbortSignal
   readonly #hasRecovered = memoizeByObject((run: RecordedRun) => hasFullyRecovered(this.trials.reference, run))
+  hasFindings = false
   #done = 0
   #confirmedByMs = 0
   #lateWaitEndsMs = 0
@@ -77,6 +80,7 @@ export class Search implements TrialRunner {
     this.#plans = plans
     this.#context = context
     this.#learned = learned
+    this.firstOmitted = learned.firstOmitted
     this.#results = new Map([...plans.updates, ...plans.faults].map(plan => [plan, { plan, outcome: 'not-played', ms: 0 }]))
     this.#signal = AbortSignal.any([context.signal, this.#abortController.signal])
     this.shortTimeoutMs = Math.min(context.patienceMs, Math.max(shortTimeoutMsMin, learned.quietMs))
@@ -156,9 +160,7 @@ export class Search implements TrialRunner {
     const evaluations: Promise<unknown>[] = []
     for (const priority of ['in-turn', 'last'] as const) {
       try {
-        let run = await this.run(spec, priority, earlier => comesAfter(plan, earlier) && this.#hasRecovered(earlier))
-        // The earlier plan's fault may have contributed to an anomaly.
-        if (run.isContinued && this.trials.hasUnconfirmedAnomaly(run)) run = await this.run(spec)
+        const run = await this.run(spec, priority, earlier => comesAfter(plan, earlier) && this.#hasRecovered(earlier))
         this.#results.set(plan, { plan, outcome: run.fired === undefined ? 'not-fired' : 'passed', ms: run.ms })
         const checks = [...this.#checkLateWrites(run.steps.map(({ name }) => name)), this.#evaluate(run)]
         evaluations.push(...checks.map(check => check.catch(error => this.#recordFailure(plan, error))))
@@ -239,10 +241,6 @@ export class Search implements TrialRunner {
     if (await this.trials.confirmAnomalies(run)) this.announceFindings()
   }
 
-  get hasFindings(): boolean {
-    return this.#announcedIds.size > 0
-  }
-
   notice(text: string): void {
     this.#context.notice(text)
   }
@@ -250,6 +248,7 @@ export class Search implements TrialRunner {
   announceFindings(): void {
     for (const finding of this.findings) {
       if (finding.verdict !== 'finding' || finding.ids.some(id => this.#announcedIds.has(id))) continue
+      this.hasFindings ||= !acceptingIdsOf(finding).some(id => this.#context.options.accepted?.includes(id))
       for (const id of finding.ids) this.#announcedIds.add(id)
       this.#context.options.onProgress?.({ type: 'found', finding })
     }

@@ -65,6 +65,7 @@ export async function runExploration(input: SearchOptions): Promise<Exploration>
   return {
     ended,
     reference: search?.trials.reference,
+    firstOmitted: search?.firstOmitted,
     plans,
     findings,
     notices: [

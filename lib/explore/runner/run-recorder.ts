@@ -66,7 +66,6 @@ export class RunRecord {
   readonly #marks: TimelineMark[] = []
   readonly #violations = new Map<string, RecordedRun['broken'][number]>()
   #startedMs = performance.now()
-  #isContinued = false
 
   constructor(spec: RunSpec, options: SearchOptions, recorder: ClusterRecorder, exits: RecordedRun['exits']) {
     this.#spec = spec
@@ -105,9 +104,9 @@ export class RunRecord {
     this.step = last as RecordedStep
     this.steps.push(mergeSteps(last as RecordedStep, undone))
     this.fired = undefined
+    this.mark('step', 'The previous plan has left no trace, and the next one begins')
     this.#spec = spec
     this.#startedMs = performance.now()
-    this.#isContinued = true
   }
 
   mark(what: TimelineMark['what'], text: string, atMs = Date.now()): void {
@@ -151,7 +150,6 @@ export class RunRecord {
       ...(plan && { plan }),
       ...(omitted !== undefined && { omitted }),
       ...(isPatient && { isPatient }),
-      ...(this.#isContinued && { isContinued: true }),
       ...(fired && { fired }),
       ...(deposed && { deposed }),
       steps,

@@ -12,6 +12,8 @@ interface Leaf {
 const countPattern = /^(replicas|replicaCount|members|instances|nodes|size|clusterSize)$/
 const volumePattern = /\.(storage|(storage|volume)Size)$|(storage|persistence|volume).*\.(size|capacity)$/i
 
+const isCount = (path: FieldPath): boolean => countPattern.test(String(path.at(-1))) && !volumePattern.test(path.join('.'))
+
 /** Returns the scalar fields that the sample or a default sets. */
 function leavesOf(value: unknown, schema: FieldSchema, path: FieldPath): Leaf[] {
   if (Array.isArray(value)) return value.flatMap((item, index) => leavesOf(item, schema.items ?? {}, [...path, index]))
@@ -41,7 +43,7 @@ export const expandVolumes = (sample: ApiObject, schema: FieldSchema): ApiObject
 /** Changes each replica count as far as its schema allows. A count of 0 stays, because it turns a component off. */
 export const scaleBy = (sample: ApiObject, schema: FieldSchema, count: number): ApiObject =>
   mapSpec(sample, schema, ({ path, value, schema: { minimum = 1, maximum = Number.POSITIVE_INFINITY, enum: choices } }) =>
-    typeof value === 'number' && value > 0 && choices === undefined && countPattern.test(String(path.at(-1)))
+    typeof value === 'number' && value > 0 && choices === undefined && isCount(path)
       ? Math.min(maximum, Math.max(1, minimum, value + count))
       : undefined
   )

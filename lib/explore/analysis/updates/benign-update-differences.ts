@@ -9,7 +9,8 @@ import { isImmutableField, retentionReasonOf } from './immutable-fields.js'
 import { inMetadata, isStale, layerOf, objectOf, type UpdateComparison, valueIn } from './update-comparison.js'
 
 const zeroValues = [undefined, 'false', '0', '']
-const refusalPattern = /immutable|unsupported|not (supported|allowed|permitted|possible)|forbid|chang|remov|unset|modif|downgrad/i
+const refusalPattern =
+  /immutable|unsupported|not (supported|allowed|permitted|possible)|cannot be|refus|reject|ignor|forbid|chang|remov|unset|modif|downgrad/i
 const inVariable = /\.env\[[^\]]*\]\./
 
 /** A typed Go client drops a field with a zero value when it writes the object. */

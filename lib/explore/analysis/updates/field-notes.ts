@@ -79,7 +79,7 @@ export class FieldNotes {
       lines: [field],
       change: { id, text }
     }
-    this.#notWorkingByProblem.set(problem, noteOf(symptomId('fails', field), verdict, details))
+    this.#notWorkingByProblem.set(problem, noteOf(symptomId('fails', id), verdict, details))
   }
 }
 

@@ -64,7 +64,7 @@ function groupNotes(observations: readonly UpdateObservation[]): Sighting[][] {
     const hasBug = observation.status !== 'note' && symptoms.some(isBugSymptom)
     for (const symptom of symptoms.filter(({ isBlocked }) => isBlocked || !hasBug)) {
       const { excuse, difference, cause } = symptom.isBlocked ? symptom : (symptoms[0] as UpdateSymptom)
-      addToMultimap(notes, excuse === undefined ? cause : `${difference?.key} ${excuse}`, { observation, symptom })
+      addToMultimap(notes, excuse === undefined ? cause : `${difference?.key} ${excuse.replace(/:.*/s, '')}`, { observation, symptom })
     }
   }
   return [...notes.values()]
@@ -99,4 +99,4 @@ const noteOf = (
 
 /** Returns the differences in which the reference itself is wrong. */
 export const referenceErrorsOf = ({ symptoms }: UpdateVerdict): StateDifference[] =>
-  symptoms.filter(isBugSymptom).flatMap(({ difference }) => difference ?? [])
+  symptoms.filter(item => isBugSymptom(item) || item.isBlocked).flatMap(({ difference }) => difference ?? [])

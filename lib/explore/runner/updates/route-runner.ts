@@ -62,7 +62,7 @@ export class RouteRunner {
 
   /** While the steps match the user's, the reference determines when each is finished. `isDone` decides for the remaining steps. */
   #routeOf(steps: readonly WorkloadStep[], isDone: NonNullable<CustomSteps['isDone']>): CustomSteps {
-    const differsAt = steps.findIndex((step, at) => step !== this.#userSteps[at])
+    const differsAt = steps.findIndex((step, at) => step !== this.#userSteps[at] || !this.#queue.trials.reference.steps.has(step.name))
     return { steps, own: steps.slice(differsAt).map(({ name }) => name), isDone }
   }
 }
