@@ -98,5 +98,5 @@ const noteOf = (
 })
 
 /** Returns the differences in which the reference itself is wrong. */
-export const referenceErrorsOf = ({ symptoms }: UpdateVerdict): StateDifference[] =>
-  symptoms.filter(item => isBugSymptom(item) || item.isBlocked).flatMap(({ difference }) => difference ?? [])
+export const referenceErrorsOf = ({ symptoms, differences = [] }: UpdateVerdict): readonly StateDifference[] =>
+  symptoms.some(item => isBugSymptom(item) || item.isBlocked) ? differences : []

@@ -9,7 +9,7 @@ import { describeFailingRequest } from '../offending-write.js'
 import { type StateDifference, symptomId } from '../oracle.js'
 import { formatDifference } from '../oracles/state-mismatch.js'
 import { findRejection, isUpdateArtifact, noteReasonOf } from './benign-update-differences.js'
-import { lastRejectedRequest } from './check-whether-spec-works.js'
+import { isUnready, lastRejectedRequest, userObjectsIn } from './check-whether-spec-works.js'
 import { isImmutableField } from './immutable-fields.js'
 import { describeUnreadySample } from './unready-sample.js'
 import {
@@ -49,6 +49,8 @@ export interface UpdateDiff {
   readonly hasOtherSpec?: boolean
   /** True if the operator or the API rejected the update, so that it shows nothing about the other fields that it changes. */
   readonly isRejected?: boolean
+  /** All differences, including those that only follow from a symptom. */
+  readonly differences?: readonly StateDifference[]
 }
 
 type DifferenceSymptom = UpdateSymptom & { readonly difference: StateDifference }
@@ -68,13 +70,14 @@ export function diffUpdate(reference: Reference, input: UpdateComparison): Updat
     const own = differences
       .filter(item => layerOf(comparison, item) === layer && !earlier.some(({ difference }) => followsFrom(comparison, item, difference)))
       .map(item => ({ ...symptomOf(comparison, item), excuse: noteReasonOf(comparison, item, rejection) }))
-      .map(symptom => (isWriteRejected ? symptom : accountForUnreadySample(comparison, symptom)))
+      .map(symptom => (isWriteRejected ? symptom : accountForUnreadySample(reference, comparison, symptom)))
     symptoms.push(...own.map(symptom => withSharedCause(symptom, own, isWriteRejected)))
   }
   const excused = [...all.filter(item => !differences.includes(item)), ...symptoms.flatMap(item => (item.excuse ? item.difference : []))]
   return {
     symptoms: symptoms.sort((a, b) => Number(a.excuse !== undefined) - Number(b.excuse !== undefined)),
     excused: excused.map(({ key, path = '' }) => `${key} ${path}`.trim()),
+    differences,
     hasOtherSpec,
     isRejected: rejection !== undefined || isWriteRejected
   }
@@ -83,11 +86,13 @@ export function diffUpdate(reference: Reference, input: UpdateComparison): Updat
 export const workloadKindPattern = /^(Pod|Deployment|StatefulSet|DaemonSet) /
 
 /** Operators start no rollout before the previous one has finished. */
-function accountForUnreadySample(comparison: UpdateComparison, symptom: DifferenceSymptom): DifferenceSymptom {
+function accountForUnreadySample(reference: Reference, comparison: UpdateComparison, symptom: DifferenceSymptom): DifferenceSymptom {
   const { difference, isImmutable } = symptom
-  const isHeldBack = workloadKindPattern.test(difference.key) && !isImmutable && isStale(comparison, difference)
+  const isHeldBack = workloadKindPattern.test(difference.key) && !isImmutable && !mayBeDigest(difference) && isStale(comparison, difference)
   if (!isHeldBack || symptom.excuse !== undefined) return symptom
-  const excuse = describeUnreadySample(comparison.fresh[0])
+  const samples = [comparison.fresh[0], ...[...reference.steps.values()].map(expected => expected.samples[0])]
+  const withReadyPods = samples.find(sample => userObjectsIn(sample).length > 0 && !sample.step.objects.some(isUnready))
+  const excuse = withReadyPods && describeUnreadySample(withReadyPods)
   return excuse === undefined ? symptom : { ...symptom, excuse, isBlocked: true }
 }
 

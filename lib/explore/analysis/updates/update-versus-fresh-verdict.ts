@@ -54,7 +54,15 @@ export function evaluateUpdate(reference: Reference, steps: UpdateSteps, runs: U
   const latest = fresh.at(-1) as RecordedRun
   const failure = failureIn(reference, latest) ?? (updated && failureIn(reference, updated))
   const isTolerated = runs.mayBeUnsettled && failure?.run === updated && failure?.symptoms[0]?.oracle === 'restless'
-  if (failure !== undefined && !isTolerated) return failure
+  if (failure === undefined || isTolerated) return compareRuns(reference, steps, runs)
+  // A crash on the way back must not hide what the update did wrong.
+  const earlier = failure.step === steps.undo ? compareRuns(reference, steps, runs) : undefined
+  return earlier?.step === steps.update && earlier.symptoms.some(isBugSymptom) && updated?.exits.length ? earlier : failure
+}
+
+function compareRuns(reference: Reference, steps: UpdateSteps, runs: UpdateRuns): UpdateVerdict {
+  const { fresh, updated } = runs
+  const latest = fresh.at(-1) as RecordedRun
   const [first, ...others] = fresh.flatMap(run => sampleOf(reference, run, steps.fresh) ?? [])
   if (first === undefined) return skippedVerdict(reference, latest)
   const [oldFresh, storedFresh] = [runs.oldFresh, runs.storedFresh].map(run => run && sampleOf(reference, run, run.steps.at(-1)?.name))

@@ -58,11 +58,12 @@ export function freshSteps(steps: readonly WorkloadStep[], ...others: readonly A
   })
 }
 
-/** The updated run goes from the first version to the second and back. */
+/** The updated run goes from the first version to the second and back. Going back never removes the whole spec, with its defaults. */
 export function routesBetween(steps: readonly WorkloadStep[], [first, second]: VersionPair, more: Partial<UpdateSteps> = {}): UpdateRoutes {
   const patchStep = (name: string, from: ApiObject, to: ApiObject): WorkloadStep => ({
     name,
-    run: ({ client }) => client.patch(mergePatchOf(from, to) as KubernetesObject)
+    run: ({ client }) =>
+      client.patch(mergePatchOf(from, name === undoStepName && 'spec' in from ? { spec: {}, ...to } : to) as KubernetesObject)
   })
   const fresh = freshSteps(steps, second)
   return {
