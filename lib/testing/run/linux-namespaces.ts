@@ -73,13 +73,26 @@ function resolverMounts(folder: string, resolvConf: string): readonly string[] {
   })
 }
 
+type Variables = Readonly<Record<string, string>>
+
 /**
- * Returns an `env` command to put after the prefix from `podMountPrefix`. It restores variables with names such as
- * `log.level`, which the shell in that prefix drops.
+ * Extends a prefix from `podMountPrefix` so that it restores variables with names such as `tls.key`, which its shell drops. Every user can
+ * read a process's arguments, so the values pass the shell under aliases. Only an `env` without `-S`, such as BusyBox's, needs arguments.
  */
-export function restoreEnvArgs(env: Readonly<Record<string, string>>): readonly string[] {
-  const dropped = Object.entries(env).filter(([name]) => !/^[A-Za-z_]\w*$/.test(name))
-  return dropped.length === 0 ? [] : [findTool('env'), '--', ...dropped.map(([name, value]) => `${name}=${value}`)]
+export async function preserveVariables(
+  prefix: readonly string[],
+  env: Variables,
+  envTool?: string
+): Promise<{ readonly prefix: readonly string[]; readonly env: Variables }> {
+  const assignments = Object.entries(env).flatMap(([name, value]) => (/^[A-Za-z_]\w*$/.test(name) ? [] : `${name}=${value}`))
+  if (prefix.length === 0 || assignments.length === 0) return { prefix, env }
+  const tool = envTool ?? findTool('env')
+  if ((await firstWorkingPrefix([[tool, '-S', '--']])) === undefined) return { prefix: [...prefix, tool, '--', ...assignments], env }
+  const aliases = Object.fromEntries(assignments.map((assignment, at) => [`_KABUKI_ALIAS_${at}`, assignment]))
+  const names = Object.keys(aliases)
+  // `env` expands each alias to one argument before it unsets any.
+  const script = [...names.map(name => `-u ${name}`), '--', ...names.map(name => `\${${name}}`)].join(' ')
+  return { prefix: [...prefix, tool, '-S', script], env: { ...env, ...aliases } }
 }
 
 /** The script's arguments are the paths of `hostname`, `cat` and `mount`, a host name, the path for a hosts file, and a command. */

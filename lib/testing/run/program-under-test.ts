@@ -21,7 +21,7 @@ import {
   requireUnix
 } from '../../runtime/platform/index.js'
 import type { BoundRole } from './apply-installation.js'
-import { hostNamePrefix, podMountPrefix, restoreEnvArgs } from './linux-namespaces.js'
+import { hostNamePrefix, podMountPrefix, preserveVariables } from './linux-namespaces.js'
 import type { FailedCall } from './network/failed-calls.js'
 import { hostNetwork, type ProgramNetwork } from './network/program-network.js'
 import { type ClockHost, ProgramClock } from './program-clock.js'
@@ -298,9 +298,9 @@ export class Program {
       ...templateEnv,
       ...this.#clock.env(templateEnv)
     }
-    const inPod = this.#podMountPrefix.length === 0 ? [] : [...this.#podMountPrefix, ...restoreEnvArgs(env)]
-    const started = await ProcessGroup.start(commandLineOf([...this.#network.words, ...inPod, ...command]), {
-      env,
+    const inPod = await preserveVariables(this.#podMountPrefix, env)
+    const started = await ProcessGroup.start(commandLineOf([...this.#network.words, ...inPod.prefix, ...command]), {
+      env: inPod.env,
       cwd: this.#template.cwd,
       guard: this.#guard,
       isAwaited: this.#onExit !== undefined
