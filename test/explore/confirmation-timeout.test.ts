@@ -1,7 +1,7 @@
-// Tests the timeout for confirming an anomaly when `--for` is about to expire.
+// Tests the timeout for confirming an anomaly when `--for` is about to expire, and the notice about timeouts that the clock may cause.
 
 import t from 'tap'
-import { recoveryTimeoutFor } from '../../lib/explore/analysis/index.js'
+import { clockTimeoutNotices, recoveryTimeoutFor } from '../../lib/explore/analysis/index.js'
 
 t.test('the timeout is cut to the remaining time, unless the operator may be waiting for a timer', async t => {
   const defaults = { patienceMs: 65_000, shortPatienceMs: 4_000, leftMs: 40_000, hasHealedLate: false }
@@ -26,4 +26,16 @@ t.test('the timeout is cut to the remaining time, unless the operator may be wai
   }
   const requests = [{ code: 409, fault: 'api-1' }, { code: 200 }]
   t.equal(recoveryTimeoutFor({ steps: [{ requests }] }, defaults), 65_000, 'an injected conflict was followed by a successful write')
+})
+
+t.test('a timeout in the log gets one notice if the operator follows the clock', async t => {
+  const rows: [log: string, followsClock: true | undefined, notices: number][] = [
+    ['context deadline exceeded', true, 1],
+    ['code = DeadlineExceeded', true, 1],
+    ['timed out waiting for the condition', true, 1],
+    ['TimeoutError: aborted', true, 1],
+    ['watching with timeoutSeconds=300', true, 0],
+    ['context deadline exceeded', undefined, 0]
+  ]
+  for (const [log, followsClock, count] of rows) t.equal(clockTimeoutNotices(Array(2).fill({ log, followsClock })).length, count, log)
 })

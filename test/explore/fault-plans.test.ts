@@ -37,10 +37,13 @@ function buildRun({ hasFinalizer = false, isSlow = false } = {}): RecordedRun {
   return run
 }
 
-function plansFor(runs: RecordedRun[]) {
+function plansFor(runs: RecordedRun[], options = {}) {
   const { reference } = learnReference(runs)
   if (reference === undefined) throw new Error('the runs do not agree')
-  return generatePlans(outlineOf(reference.runs, (run, name) => normalizeObjectName(reference, run, name)))
+  return generatePlans(
+    outlineOf(reference.runs, (run, name) => normalizeObjectName(reference, run, name)),
+    options
+  )
 }
 
 const idsOf = (runs: RecordedRun[], kind: string) => plansFor(runs).flatMap(plan => (plan.kind === kind ? [plan.id] : []))
@@ -72,6 +75,29 @@ t.test('plan ids are unique, shell-safe and deterministic', async t => {
 t.test('the first plans each have a different fault kind', async t => {
   const kinds = plansFor(threeRuns()).map(({ kind }) => kind)
   t.strictSame(kinds.slice(0, 9), ['kill', 'old-list', 'lose', 'lose-late', 'late', 'gap', 'break', 'down', 'restart'])
+})
+
+t.test('every kind gets a plan before any kind gets a second one', async t => {
+  for (const hasTimeLimit of [true, false]) {
+    const kinds = plansFor(threeRuns({ hasFinalizer: true }), { hasTimeLimit }).map(({ kind }) => kind)
+    t.strictSame(kinds.slice(0, new Set(kinds).size), [...new Set(kinds)])
+  }
+})
+
+t.test('the faults that most often destroy data come first', async t => {
+  t.equal(plansFor(threeRuns({ hasFinalizer: true }))[0].id, 'old-list:again:widgets:in:delete')
+  const runs = threeRuns()
+  for (const { steps } of runs) Object.assign(steps[2].requests[0], { verb: 'delete', apiGroup: 'apps', resource: 'statefulsets' })
+  t.equal(plansFor(runs)[0].id, 'kill:grow:delete:statefulsets:web:1')
+})
+
+t.test('without a time limit, the remaining plans run in the order of their steps', async t => {
+  const runs = threeRuns()
+  const [limited, unlimited] = [true, false].map(hasTimeLimit => plansFor(runs, { hasTimeLimit }))
+  const kindCount = new Set(limited.map(({ kind }) => kind)).size
+  const byStep = runs[0].steps.flatMap(({ name }) => limited.slice(kindCount).filter(({ step }) => step === name))
+  t.strictSame(unlimited, [...limited.slice(0, kindCount), ...byStep])
+  t.strictNotSame(unlimited, limited)
 })
 
 t.test('only faults that can occur in a real cluster are planned', async t => {
@@ -110,7 +136,7 @@ t.test('read faults target the first reads of an object and the first read after
     return run
   })
   const get = 'read:grow:get:configmaps:web'
-  t.strictSame(idsOf(runs, 'read'), [`${get}:1`, `${get}:4`, 'read:grow:list:secrets:all:1', `${get}:2`])
+  t.strictSame(idsOf(runs, 'read'), [`${get}:1`, 'read:grow:list:secrets:all:1', `${get}:4`, `${get}:2`])
 })
 
 t.test('an `old-list` plan serves a stale list that shows a recreated object as still being deleted', async t => {

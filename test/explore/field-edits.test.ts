@@ -48,6 +48,13 @@ const table: [string, object, object, string[]][] = [
     { labels: { a: 'b' } },
     ['change .labels {"a":"b","example.com/kabuki":"kabuki-a"}', 'remove .labels undefined']
   ],
+  ['a new reference to a Secret', { tlsSecret: string }, {}, ['set .tlsSecret "kabuki-empty"', 'change .tlsSecret "kabuki-empty"']],
+  [
+    'a Secret that the sample names',
+    { secretName: string },
+    { secretName: 'a' },
+    ['change .secretName "kabuki-b"', 'remove .secretName undefined']
+  ],
   ['an optional object', { tls: object({ on: boolean }) }, {}, ['set .tls.on true', 'empty .tls {}']],
   ['fields without a specific type', { any: { type: 'object' }, other: {} }, { any: { a: 1 } }, []]
 ]
@@ -87,5 +94,37 @@ t.test('minimizing two versions of an object keeps the differing field, required
   t.strictSame(
     removePaths(versions, findRemovablePaths(versions, root)),
     [true, false].map(on => sampleOf({ ...small, tls: { on } }))
+  )
+})
+
+const resources = object({ limits: textMap, requests: textMap })
+
+t.test('a field behind a switch that is off is changed with the switch on, and need not have an effect without it', async t => {
+  const rows: [title: string, enabled: object, exporter: object, isOff: boolean][] = [
+    ['the switch is absent', boolean, {}, true],
+    ['the switch is off', { ...boolean, default: true }, { enabled: false }, true],
+    ['the switch is on', boolean, { enabled: true }, false],
+    ['the switch is on by default', { ...boolean, default: true }, {}, false],
+    ['the field is no switch', string, {}, false]
+  ]
+  for (const [title, enabled, exporter, isOff] of rows) {
+    const edits = generateFieldEdits(sampleOf({ exporter }), rootOf(object({ exporter: object({ enabled, pod: object({ resources }) }) })))
+    const [set, change] = ['set', 'change'].map(how => edits.find(edit => edit.how === how && edit.path.at(-1) === 'resources'))
+    t.strictSame(
+      [change.switchPath, set.isKubernetesSetting],
+      isOff ? [['spec', 'exporter', 'enabled'], undefined] : [undefined, true],
+      title
+    )
+  }
+})
+
+t.test('a claim that the sample lacks is valid, and its resources are storage', async t => {
+  const spec = object({ accessModes: list(string), resources, volumeMode: string, storageClassName: string })
+  const claim = object({ metadata: object({ name: string }), spec })
+  t.ok(editsFor({ claim }).includes('set .claim.spec.resources {"requests":{"storage":"501Gi"}}'))
+  const expected = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } }, storageClassName: 'fast' }
+  t.strictSame(
+    applyFieldEdit(sampleOf({}), rootOf(object({ claim })), ['spec', 'claim', 'spec', 'storageClassName'], 'fast'),
+    sampleOf({ claim: { metadata: { name: 'data' }, spec: expected } })
   )
 })

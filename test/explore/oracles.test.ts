@@ -169,7 +169,7 @@ const benignCases: Record<string, OracleCase> = {
     before: s => [s.operator.put('Service web'), pod(s)],
     play: (s, hasFault) =>
       hasFault && [s.kubernetes.remove('Service web'), s.operator.put('Service web'), s.kubernetes.replace('Pod web-0')],
-    expectedKeys: ['(deleted:pod:default/web-N)', '(deleted:service:default/web)']
+    expectedKeys: ['(deleted:pod:default/web-N:old-spec)', '(deleted:service:default/web:old-spec)']
   },
   'revisions that are renumbered after a stale list are only a note': {
     plan: { kind: 'old-list' },
@@ -394,7 +394,7 @@ const bugCases: Record<string, OracleCase> = {
     plan: { kind: 'old-list' },
     before: s => s.operator.put('Secret tls'),
     play: (s, hasFault) => hasFault && s.operator.replace('Secret tls'),
-    expectedKeys: ['deleted:secret:default/tls'],
+    expectedKeys: ['deleted:secret:default/tls:old-spec'],
     harm: 'delete secrets default/tls'
   },
   'a missing command is reported': {
@@ -568,3 +568,23 @@ for (const [name, row] of Object.entries({ ...benignCases, ...bugCases }))
     }
     if (row.harm !== undefined) t.equal(anomalies[0]?.symptoms[0].harm?.(), row.harm)
   })
+
+t.test('a deletion for an old spec has another id than a repeated deletion, and keeps its former id', async t => {
+  const id = 'deleted:secret:default/tls'
+  for (const [step, ...expected] of [
+    ['change', `${id}:old-spec`, [id]],
+    ['again', id, undefined]
+  ] as const) {
+    const [faulty, ...others] = [1, 2, 3, 4].map(() => {
+      const s = new RunScript()
+      s.step('start')
+      s.step(step)
+      s.operator.put('Secret tls')
+      return s
+    })
+    faulty.fire()
+    faulty.operator.replace('Secret tls')
+    const [{ symptoms }] = findAnomalies(learnReference(others.map(s => s.run())).reference, faulty.run({ kind: 'old-list', step }))
+    t.strictSame([symptoms[0].id, symptoms[0].formerIds], expected, step)
+  }
+})

@@ -280,3 +280,85 @@ t.test('a run that matches a fresh start has no anomaly, even if the reference r
     [1, 0, 1]
   )
 })
+
+const ignoredData = 'not-applied:configmap:default/web:data.key'
+
+t.test('a sample that never becomes ready excuses only a rollout that is held back', async t => {
+  const image = (image: string): Work => put('Deployment web', { spec: { image } })
+  const phase = (phase: string): Work => put('Widget web', { status: { phase } })
+  const scenarioOf = (state: Work, update = noop) => ({
+    a: both(state, image('a'), data('1')),
+    b: both(state, image('b'), data('2')),
+    update
+  })
+  const id = 'not-applied:deployment:default/web:spec.image'
+  const rows: [string, Scenario, string][] = [
+    ['a waiting phase', scenarioOf(phase('Initializing')), `note ${id}`],
+    ['Ready=False', scenarioOf(status({ type: 'Ready', status: 'False' })), `note ${id}`],
+    ['a final phase', scenarioOf(phase('Running')), id],
+    ['a pod that is not ready', scenarioOf(both(phase('Pending'), pod('False'))), id],
+    ['a rejected write', scenarioOf(phase('Pending'), script => script.fail('update', 'deployments', 422)), id],
+    ['a wrong value', scenarioOf(phase('Pending'), image('c')), 'misapplied:deployment:default/web:spec.image']
+  ]
+  for (const [title, scenario, expected] of rows) t.strictSame(summary(scenario).sort(), [ignoredData, expected].sort(), title)
+  const observation = { change: { id: 'update', text: '' }, status: 'finding', verdict: verdictFor(rows[0][1]) }
+  t.strictSame(
+    mergeUpdateFindings([observation], new Set()).map(item => [item.verdict, item.id, item.isBlocked]),
+    [
+      ['finding', ignoredData, undefined],
+      ['note', id, true]
+    ],
+    'the note stays next to the finding, so accepting the finding gives no pass'
+  )
+})
+
+t.test('only an explicit rejection excuses a guessed text that cannot be taken back', async t => {
+  const rows: [message: string, isGuess: boolean, expected: string][] = [
+    ['failed to parse the size', true, ignoredData],
+    ['failed to parse the size', false, `note ${ignoredData}`],
+    ['the size cannot be changed', true, `note ${ignoredData}`]
+  ]
+  for (const [message, isGuess, expected] of rows)
+    t.strictSame(
+      summary({ a: data('1'), b: data('2'), update: data('2'), undo: status({ ...rejection, message }) }, { isGuess }),
+      [expected],
+      message
+    )
+})
+
+t.test('a confirmation compares the states even if the update never settles', async t => {
+  const unsettled: Work = script => script.record({ isAtRest: false })
+  const panic: Work = ({ facts }) => Object.assign(facts, { log: 'panic: nil map' })
+  const rows: [title: string, mayBeUnsettled: boolean, update: Work, fresh: Work, oracle: string][] = [
+    ['a first attempt', false, unsettled, noop, 'restless'],
+    ['a confirmation', true, unsettled, noop, 'update'],
+    ['a fresh start that never settles', true, unsettled, unsettled, 'restless'],
+    ['a panic', true, both(unsettled, panic), noop, 'crash']
+  ]
+  for (const [title, mayBeUnsettled, update, fresh, oracle] of rows) {
+    const script = created('small', data('1'))
+    script.step('update')
+    script.user.put('Widget web', { spec: { size: 'large' } })
+    update(script)
+    const runs = { fresh: [created('large', both(data('2'), fresh)).run()], updated: script.run(), mayBeUnsettled }
+    t.equal(evaluateUpdate(reference, steps, runs).symptoms[0]?.oracle, oracle, title)
+  }
+})
+
+t.test('a fresh start fails if the operator creates a required volume source only after its pod runs', async t => {
+  const mount = (volume: object): Work => pod('True', { volumes: [{ name: 'files', ...volume }] })
+  const [mounted, secret] = [mount({ secret: { secretName: 'tls' } }), put('Secret tls')]
+  const rows: [title: string, Scenario, source?: string][] = [
+    ['a late Secret', { b: both(mounted, secret) }, 'Secret default/tls'],
+    ['a late ConfigMap', { b: both(mount({ configMap: { name: 'web' } }), data('1')) }, 'ConfigMap default/web'],
+    ['a Secret that is only updated late', { b: both(secret, mounted, secret) }],
+    ['an optional Secret', { b: both(mount({ secret: { secretName: 'tls', optional: true } }), secret) }],
+    ['a Secret in another namespace', { b: both(mounted, put('Secret shop/tls')) }],
+    ['a Secret that the user creates', { b: both(mounted, ({ user }) => user.put('Secret tls')) }],
+    ['a Secret that is also late without the edit', { a: both(mounted, secret), b: both(mounted, secret) }]
+  ]
+  for (const [title, { a = noop, b = noop }, source] of rows) {
+    const { problem } = evaluateUpdate(reference, steps, { fresh: [created('large', b).run()], oldFresh: created('small', a).run() })
+    t.equal(problem?.replace(/.* cannot start without |, which .*/g, ''), source, title)
+  }
+})

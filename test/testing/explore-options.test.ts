@@ -9,6 +9,7 @@ const invalidOptions: [options: object, message: RegExp][] = [
   [{ ignore: 'Site' }, /ignore and plans must be arrays of strings/],
   [{ ignore: [''] }, /hides every difference/],
   [{ ignore: ['Site', '* *'] }, /hides every difference/],
+  [{ resize: 'yes' }, /resize must be true or false/],
   [{ forMs: 0 }, /forMs and patienceMs must be numbers above 0/],
   [{ jobs: 65 }, /jobs must be a whole number from 1 to 64/]
 ]

@@ -45,6 +45,9 @@ t.test('the heap limits of a thread depend on its actor and the cluster size', a
   const cases = [
     [{}, 'apiserver', ['budgetBytes', 'youngBytes']],
     [{}, 'store', ['budgetBytes']],
+    [{ threads: 'one' }, 'store', ['budgetBytes', 'youngBytes']],
+    [{ threads: 'one', nodes: 0 }, 'store', ['budgetBytes']],
+    [{ threads: 'one' }, 'kubelet', ['budgetBytes']],
     [{}, 'kubelet', ['budgetBytes']],
     [{ nodes: 101 }, 'kubelet', ['budgetBytes']],
     [{ threadMemoryBytes: 2 ** 29 }, 'containers', ['budgetBytes']],
