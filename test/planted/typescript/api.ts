@@ -1,11 +1,13 @@
 // A minimal API client for the cluster in $KUBECONFIG, which must be a JSON file. A client library would add a second
 // of load time to every plan that `explore` runs.
 
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { Agent, request } from 'node:https'
 import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
+import { connect } from 'node:tls'
 
 export interface Metadata {
   readonly name: string
@@ -14,6 +16,7 @@ export interface Metadata {
   readonly resourceVersion: string
   readonly generation?: number
   readonly deletionTimestamp?: string
+  readonly finalizers?: readonly string[]
   readonly labels?: Readonly<Record<string, string>>
   readonly annotations?: Readonly<Record<string, string>>
   readonly ownerReferences?: readonly { readonly name: string; readonly uid: string }[]
@@ -33,6 +36,7 @@ export interface List {
 
 const prefixes = {
   configmaps: '/api/v1',
+  persistentvolumeclaims: '/api/v1',
   pods: '/api/v1',
   secrets: '/api/v1',
   statefulsets: '/apis/apps/v1',
@@ -77,13 +81,14 @@ const agent = new Agent({
   cert: pem(user['client-certificate-data']),
   key: pem(user['client-key-data'])
 })
+const credentials = user.token ? { authorization: `Bearer ${user.token}` } : {}
 
 async function send(method: string, path: string, body?: object, type = 'application/json'): Promise<IncomingMessage> {
   const content = body === undefined ? '' : JSON.stringify(body)
   const headers = {
     'content-type': type,
     'content-length': Buffer.byteLength(content),
-    ...(user.token && { authorization: `Bearer ${user.token}` })
+    ...credentials
   }
   const response = await new Promise<IncomingMessage>((resolve, reject) =>
     request(cluster.server + path, { method, agent, headers }, resolve)
@@ -117,4 +122,20 @@ export async function* watch(
   } finally {
     response.destroy()
   }
+}
+
+/** Starts a command in a pod, on a connection of its own, and discards its result. */
+export async function exec(namespace: string, pod: string, command: string): Promise<void> {
+  const { host, hostname, port } = new URL(cluster.server)
+  const headers = {
+    ...{ ...credentials, host, connection: 'Upgrade', upgrade: 'websocket' },
+    'sec-websocket-version': 13,
+    'sec-websocket-key': Buffer.alloc(16).toString('base64'),
+    'sec-websocket-protocol': 'v4.channel.k8s.io'
+  }
+  const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`)
+  const socket = connect(Number(port), hostname, agent.options)
+  socket.write(`GET ${pathOf('pods', namespace, pod)}/exec?stdout=true&command=${command} HTTP/1.1\r\n${lines.join('')}\r\n`)
+  const [response] = await once(socket, 'data').finally(() => socket.destroy())
+  if (!String(response).startsWith('HTTP/1.1 101')) throw new Error(`exec failed: ${response}`)
 }

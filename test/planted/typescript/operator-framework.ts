@@ -9,6 +9,11 @@ export type Database = StoredObject<{
   readonly image?: string
   readonly labels?: Readonly<Record<string, string>>
   readonly backup?: { readonly schedule?: string }
+  readonly storage: string
+  readonly tls: boolean
+  readonly tlsSecret?: string
+  readonly locale?: string
+  readonly resources?: object
 }>
 
 export interface Pattern {
