@@ -37,6 +37,7 @@ export { comesAfter, endsLike, hasFullyRecovered, mergeSteps } from './reusable-
 export { estimateTimeLeftMs } from './time-estimate.js'
 export { FieldNotes, type FieldPlanInfo } from './updates/field-notes.js'
 export { causeOf, mergeUpdateFindings, referenceErrorsOf, type UpdateObservation } from './updates/findings.js'
+export { describeUnreadySample } from './updates/unready-sample.js'
 export {
   canLeaveStep,
   evaluateUpdate,

@@ -7,7 +7,7 @@ import { setMaxListeners } from 'node:events'
 import { availableParallelism, freemem } from 'node:os'
 import { busyDetectionWarning, isProgramBusy } from '../../runtime/platform/index.js'
 import { canIsolate } from '../../testing/index.js'
-import { clockTimeoutNotices, describeFailedCalls } from '../analysis/index.js'
+import { clockTimeoutNotices, describeFailedCalls, describeUnreadySample } from '../analysis/index.js'
 import { cacheReference, searchWithCachedReference } from './cached-reference-search.js'
 import { ClusterPool } from './cluster-pool.js'
 import { type LateWrite, type LearnedReference, learnFromRuns, probeOperator } from './learn-from-fault-free-runs.js'
@@ -71,6 +71,7 @@ export async function runExploration(input: SearchOptions): Promise<Exploration>
     notices: [
       ...notices,
       ...describeFailedCalls(runs.flatMap(({ steps }) => steps)),
+      ...[(search && describeUnreadySample(search.trials.reference)) ?? []].flat(),
       ...clockTimeoutNotices(findings.flatMap(({ verdict, run }) => (verdict === 'note' ? [] : run)))
     ],
     excused: [...(search?.excused ?? [])].sort(),

@@ -14,7 +14,7 @@ export interface FieldEdit {
   readonly values: readonly unknown[]
   /** If set, the field starts with one of `values` instead of the sample's value, and changes to another. */
   readonly isBetweenValues?: true
-  /** Set if the value is arbitrary text, which may mean nothing to the operator. */
+  /** Set if the value is arbitrary text or an incomplete object, which may mean nothing to the operator. */
   readonly isGuess?: true
   /** Set if the value means something only in an object of Kubernetes, as resources and tolerations do. */
   readonly isKubernetesSetting?: true
@@ -104,7 +104,10 @@ function editsWithin(field: Field): FieldEdit[] {
       edit('change', values, { ...guess, isBetweenValues: true, switchPath, rank: rank + 2 }),
     known?.broken !== undefined && edit('break', [known.broken]),
     value !== undefined && !isRequired && edit('remove', [undefined]),
-    childEdits.length > 0 && schema.type === 'object' && current === undefined && edit('empty', [minimalValueOf('', schema)]),
+    childEdits.length > 0 &&
+      schema.type === 'object' &&
+      current === undefined &&
+      edit('empty', [minimalValueOf('', schema)], absentParents > 0 ? { isGuess: true } : {}),
     Array.isArray(value) && value.length > 0 && isRequired && edit('empty', [[]], { rank }),
     mayBeZero && edit('zero', [0]),
     ...childEdits

@@ -4,10 +4,14 @@ import { normalizeRun, type Reference, type StepSample } from '../fault-free-ref
 import { isUserObject } from './check-whether-spec-works.js'
 import { differencesFromFreshStart, mayBeDigest } from './update-comparison.js'
 
-/** Returns whether `edited` differs from `original` in anything but the spec and metadata of the user's own objects. */
-export function hasEffect(reference: Reference, original: StepSample, edited: StepSample): boolean {
+/**
+ * Returns whether `edited` differs from `original` in anything but the spec and metadata of the user's own objects.
+ * A command that also runs when the edit is `reverted` does not depend on the value.
+ */
+export function hasEffect(reference: Reference, original: StepSample, edited: StepSample, reverted?: StepSample): boolean {
   const isOwn = (key: string): boolean => edited.state.get(key)?.objects.some(object => isUserObject(edited.normalized, object)) === true
   const isUsual = (command: string): boolean =>
+    reverted?.normalized.commands(reverted.step).has(command) ||
     [original.normalized, ...reference.inputRuns.map(run => normalizeRun(reference, run))].some(normalized =>
       normalized.run.steps.some(step => step.name === original.step.name && normalized.commands(step).has(command))
     )

@@ -1,7 +1,7 @@
 // Keeps an operator from being blamed for holding back a rollout while it waits for an application that never starts.
 
 import { isMap } from '../../../kubernetes/object/index.js'
-import type { StepSample } from '../fault-free-reference.js'
+import type { Reference, StepSample } from '../fault-free-reference.js'
 import { isUnready, userObjectsIn } from './check-whether-spec-works.js'
 
 const waitingPattern = /^(pending|creating|initiali[sz]ing|starting|provisioning|progressing|reconciling|updating|waiting)$/i
@@ -15,9 +15,11 @@ function describeWaiting(status: unknown): string[] {
   )
 }
 
-/** Returns an explanation if a fresh start stays unfinished although its pods are ready. */
-export function describeUnreadySample(fresh: StepSample): string | undefined {
-  if (fresh.step.objects.some(isUnready)) return undefined
+/** Returns an explanation if the user's object stays unfinished although its pods are ready. The first state with ready pods decides. */
+export function describeUnreadySample({ steps }: Reference, ...preferred: readonly StepSample[]): string | undefined {
+  const samples = [...preferred, ...[...steps.values()].map(expected => expected.samples[0])]
+  const fresh = samples.find(sample => userObjectsIn(sample).length > 0 && !sample.step.objects.some(isUnready))
+  if (fresh === undefined) return undefined
   const [waiting] = userObjectsIn(fresh).flatMap(object => describeWaiting((object as { status?: unknown }).status))
   return (
     waiting &&

@@ -9,7 +9,7 @@ import { describeFailingRequest } from '../offending-write.js'
 import { type StateDifference, symptomId } from '../oracle.js'
 import { formatDifference } from '../oracles/state-mismatch.js'
 import { findRejection, isUpdateArtifact, noteReasonOf } from './benign-update-differences.js'
-import { isUnready, lastRejectedRequest, userObjectsIn } from './check-whether-spec-works.js'
+import { lastRejectedRequest } from './check-whether-spec-works.js'
 import { isImmutableField } from './immutable-fields.js'
 import { describeUnreadySample } from './unready-sample.js'
 import {
@@ -90,9 +90,7 @@ function accountForUnreadySample(reference: Reference, comparison: UpdateCompari
   const { difference, isImmutable } = symptom
   const isHeldBack = workloadKindPattern.test(difference.key) && !isImmutable && !mayBeDigest(difference) && isStale(comparison, difference)
   if (!isHeldBack || symptom.excuse !== undefined) return symptom
-  const samples = [comparison.fresh[0], ...[...reference.steps.values()].map(expected => expected.samples[0])]
-  const withReadyPods = samples.find(sample => userObjectsIn(sample).length > 0 && !sample.step.objects.some(isUnready))
-  const excuse = withReadyPods && describeUnreadySample(withReadyPods)
+  const excuse = describeUnreadySample(reference, comparison.fresh[0])
   return excuse === undefined ? symptom : { ...symptom, excuse, isBlocked: true }
 }
 

@@ -99,7 +99,7 @@ function compareRuns(reference: Reference, steps: UpdateSteps, runs: UpdateRuns)
   const excused = [forward, backward].flatMap(diff => diff.excused ?? [])
   if (backward.symptoms.some(isBugSymptom) || (forward.symptoms.length === 0 && backward.symptoms.length > 0))
     return { ...verdict, ...backward, excused, step: reverted.step.name }
-  return { ...verdict, excused, hasNoEffect: ![first, after].some(candidate => hasEffect(reference, before, candidate)) }
+  return { ...verdict, excused, hasNoEffect: ![first, after].some(candidate => hasEffect(reference, before, candidate, reverted)) }
 }
 
 /** Tells what an update and its undoing show by themselves. That is no verdict, because there is no fresh start to compare with. */
@@ -108,7 +108,7 @@ export function previewUpdate(reference: Reference, steps: UpdateSteps, run: Rec
   if (before === undefined || after === undefined || reverted === undefined || failureIn(reference, run)) return 'wrong'
   const backward = diffUpdate(reference, { updated: reverted, fresh: [before], previous: after, oldFresh: after, isRecovery: false })
   if (backward.symptoms.some(isBugSymptom) || lastRejectedRequest(after) !== undefined) return 'wrong'
-  return hasEffect(reference, before, after) ? 'applied' : 'ignored'
+  return hasEffect(reference, before, after, reverted) ? 'applied' : 'ignored'
 }
 
 /** Whether a fresh start with the new spec failed or stopped early, so that an update cannot be compared with it. */
