@@ -32,6 +32,8 @@ function watchNetwork(): void {
   for (const name of ['http.client.request.start', 'undici:request:create']) on(name, request => requests.set(request, realTime.nowMs()))
   for (const name of ['http.client.response.finish', 'http.client.request.error', 'undici:request:headers', 'undici:request:error'])
     on(name, request => requests.delete(request))
+  // An upgraded request, such as an exec, has no response.
+  on('http.client.request.start', request => (request as NodeJS.EventEmitter).once('close', () => requests.delete(request)))
   const realConnect = Socket.prototype.connect
   Socket.prototype.connect = function (this: Socket, ...args: unknown[]) {
     sockets.set(this, { bytes: -1, sinceMs: 0 })
