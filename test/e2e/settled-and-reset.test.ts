@@ -37,6 +37,18 @@ async function minutesAhead(): Promise<number> {
   return Math.abs(Math.round((Date.parse(metadata.creationTimestamp) - Date.now()) / minuteMs))
 }
 
+t.test('the kubelet survives a forced deletion of a pod that is already stopping', async t => {
+  const starts = async () => (await client.list('v1', 'Event')).filter(({ message }) => message === 'Starting kubelet.').length
+  const spec = { containers: [{ name: 'a', image: 'example.com/a' }], terminationGracePeriodSeconds: 600 }
+  const pod = await client.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec })
+  await cluster.settled()
+  const before = await starts()
+  await client.delete(pod)
+  await client.delete(pod, { gracePeriodSeconds: 0 })
+  await cluster.settled()
+  t.equal(await starts(), before)
+})
+
 t.test('settled() skips the start and stop delays of pods without advancing the clock', async t => {
   const statefulSet = await client.create(workload('StatefulSet'))
   await cluster.settled({ skipWaits: false })

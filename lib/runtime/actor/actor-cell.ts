@@ -243,7 +243,7 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
   // Incoming requests -------------------------------------------------------------------------------
 
   #serveWithFlow(request: Envelope, flow: Flow<unknown>): void {
-    const run: FlowRun = { flow, request, wait: undefined, done: false }
+    const run: FlowRun = { flow, request, wait: undefined, done: false, isRunning: false }
     this.#flows.advance(run, undefined)
     if (run.done || request.id === 0) return
     const pending = this.#incomingRequests.get(request) ?? this.#incomingRequests.add(request)
@@ -382,7 +382,7 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
   }
 
   run(flow: Flow<void>): FlowRun {
-    const run: FlowRun = { flow, request: undefined, wait: undefined, done: false }
+    const run: FlowRun = { flow, request: undefined, wait: undefined, done: false, isRunning: false }
     const request = this.request
     this.#flows.advance(run, undefined)
     this.request = request

@@ -18,6 +18,7 @@ export interface FlowRun {
   readonly request: Envelope | undefined
   wait: Wait | undefined
   done: boolean
+  isRunning: boolean
 }
 
 export type WaitKind = 'timer' | 'sleep' | 'delay' | 'ask' | 'open' | 'next' | 'credit' | 'serve'

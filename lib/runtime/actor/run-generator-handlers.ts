@@ -43,7 +43,10 @@ export class FlowRunner {
     this.#owner.request = run.request
     run.wait = undefined
     for (let next = input; ; ) {
+      run.isRunning = true
       const { done, value } = run.flow.next(next)
+      run.isRunning = false
+      if (run.done) return void run.flow.return(undefined)
       if (done) {
         run.done = true
         return this.#owner.onFlowFinished(run, value)
@@ -58,6 +61,8 @@ export class FlowRunner {
   cancel(run: FlowRun): void {
     if (run.done) return
     run.done = true
+    // Code that a flow calls may cancel it. A running generator cannot be stopped, so `advance` does that at its next step.
+    if (run.isRunning) return
     const wait = run.wait
     if (wait !== undefined) {
       this.#waits.disarm(wait)

@@ -6,7 +6,7 @@ import { containers, type Database, repair } from './operator-framework.js'
 export function statefulSetOf({ metadata: { name }, spec: { replicas, storage } }: Database, podSpec: object = {}) {
   const labels = { database: name }
   const claim = { metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage } } } }
-  const template = { metadata: { labels }, spec: { containers, ...podSpec } }
+  const template = { metadata: { labels }, spec: { containers, terminationGracePeriodSeconds: 0, ...podSpec } }
   const spec = { replicas, selector: { matchLabels: labels }, template, volumeClaimTemplates: [claim] }
   return { metadata: { name }, spec }
 }
