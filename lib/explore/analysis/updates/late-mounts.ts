@@ -1,8 +1,18 @@
 // Finds a deadlock that simulated pods hide, because they start without their volumes: the operator waits for a pod, and the pod waits
 // for a Secret or ConfigMap that the operator creates afterwards.
 
-import type { Pod } from '../../../kubernetes/kinds/index.js'
+import type { ApiObject } from '../../../kubernetes/object/index.js'
 import type { StepSample } from '../fault-free-reference.js'
+
+interface Volume {
+  readonly secret?: { readonly secretName: string; readonly optional?: boolean }
+  readonly configMap?: { readonly name: string; readonly optional?: boolean }
+}
+
+interface Pod extends ApiObject {
+  readonly spec: { readonly volumes?: readonly Volume[] }
+  readonly status?: { readonly phase?: string }
+}
 
 const requiredSourcesOf = ({ spec }: Pod): string[] =>
   (spec.volumes ?? []).flatMap(({ secret, configMap }) => [
