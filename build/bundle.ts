@@ -94,6 +94,7 @@ function bundleCommand(outdir: string): Promise<Metafile> {
       ...['cluster', 'outer', 'janitor'].map(name => ({ in: `bin/${name}-process.ts`, out: `${name}-process` })),
       { in: 'lib/testing/clock/node-preload.ts', out: 'clock-preload' },
       { in: 'lib/containers/pod-network/node/tunnel-worker.ts', out: 'tunnel-worker' },
+      { in: 'lib/containers/faulty-volume/node/volume-process.ts', out: 'volume-process' },
       // The worker thread for one machine of `kabuki run`.
       { in: 'lib/user-actors/threads/system-worker.ts', out: 'system-worker' },
       // The thread pool and the seed runners of `kabuki sim`.

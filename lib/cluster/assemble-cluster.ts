@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { totalmem } from 'node:os'
+import { checkFuse } from '../containers/faulty-volume/node/index.js'
 import { controlSocketPath } from '../io/control/node/index.js'
 import { allowHostPorts } from '../io/network/index.js'
 import { defaultVersion, resolveGates } from '../kubernetes/feature-gates/index.js'
@@ -74,8 +75,15 @@ export function resolveClusterConfig(options: ClusterOptions): ClusterConfig {
   if (config.kubeletRoot !== undefined) requireUnix('--kubelet-root-dir')
   checkMounts(config, options.dataDir)
   checkAllowedPorts(config)
+  checkDefaultStorageClass(config)
   checkVersionedSettings(config, options.credentials?.clientCaPem)
   return config.etcd === undefined ? { ...config, storeQuotaBytes: storeQuotaOf(config, memoryBytes()) } : config
+}
+
+function checkDefaultStorageClass({ defaultStorageClass, runtime }: ClusterConfig): void {
+  if (defaultStorageClass !== 'faulty') return
+  if (runtime !== 'runc') throw new Error('the StorageClass faulty needs real containers: add --runtime runc')
+  checkFuse()
 }
 
 /** Returns the machine's memory, or the limit of this process's cgroup if that is lower. */

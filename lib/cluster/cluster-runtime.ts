@@ -1,5 +1,6 @@
 // The threaded runtime, configured with a cluster's I/O ports and the network that they share.
 
+import { faultyVolumeName, type MountedFaultyVolume } from '../containers/faulty-volume/index.js'
 import type { HostNetworkNode, KernelRules } from '../containers/pod-network/node/index.js'
 import {
   AddressTable,
@@ -36,6 +37,7 @@ import {
   runWorker
 } from '../runtime/threads/index.js'
 import { wipeDisk } from './data-dir.js'
+import { FaultyVolumes } from './faulty-volumes.js'
 import { ports } from './io-port-adapters.js'
 
 export class ClusterRuntime extends Runtime {
@@ -44,6 +46,7 @@ export class ClusterRuntime extends Runtime {
   kernel: KernelRules | undefined
   /** The pods that have an address of their own, as their kubelets report them. */
   readonly pods = new Map<string, NonNullable<AddressAssignment['pod']>>()
+  readonly faultyVolumes = new FaultyVolumes(this.pods)
   /** Maps a pod's address to the kinds of its traffic that link faults cannot affect. */
   readonly bypasses = new Map<string, Set<string>>()
   /** Applies the active link faults to an address whose pod has changed. The fault host sets it. */
@@ -92,6 +95,7 @@ export class ClusterRuntime extends Runtime {
     if (pod?.name !== this.pods.get(served)?.name) this.bypasses.delete(served)
     if (pod === undefined) this.pods.delete(served)
     else this.pods.set(served, pod)
+    void this.faultyVolumes.applyConditions()
     await this.onAssigned?.(served)
   }
 
@@ -113,6 +117,7 @@ export class ClusterRuntime extends Runtime {
     if (name === bypassName) return this.#addBypass(value as FaultBypass)
     if (name === assignmentName) return this.#assign(value as AddressAssignment)
     if (name === hostNetworkName) return this.#addHostNetwork(value as HostNetworkNode)
+    if (name === faultyVolumeName) return this.faultyVolumes.update(value as MountedFaultyVolume)
     if (name === natName) return this.kernel?.services.update(value as NatUpdate)
     if (name.startsWith(movedListenersPrefix)) {
       this.#movedListeners.set(name, value as readonly MovedListener[])

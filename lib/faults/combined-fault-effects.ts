@@ -27,6 +27,8 @@ export interface FaultConditions {
   readonly clocks: Record<string, ClockCondition>
   /** The disk condition of each machine. */
   readonly disks: Record<string, DiskCondition>
+  /** The condition of the faulty volumes of each group of pods, which is given by the keys of its selections. */
+  readonly volumes: { readonly pods: readonly string[]; readonly condition: DiskCondition }[]
   /** The faults on pods. Every kubelet receives the whole list. */
   readonly pods: PodFault[]
   /** The active API rules, oldest first. */
@@ -43,6 +45,7 @@ export const emptyConditions = (): FaultConditions => ({
   traffic: [],
   clocks: {},
   disks: {},
+  volumes: [],
   pods: [],
   api: []
 })

@@ -14,6 +14,7 @@ export type TargetType =
   | 'part or nothing'
   | 'rule' // The ID of an API rule.
   | 'machine' // If a component is named, the fault hits its machine.
+  | 'pod or machine'
   | 'node' // Machines with a kubelet.
   | 'link' // One or two groups of machines or pods. The `oneWay` option excludes the reverse direction.
   | 'pod'

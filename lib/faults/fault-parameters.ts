@@ -48,6 +48,7 @@ const parametersByTargetType: Readonly<Record<TargetType, readonly (readonly [na
   part: [['target', componentsHelp]],
   'part or pod': [['target', `${componentsHelp}; ${podsHelp}`]],
   machine: [['machine', machinesHelp]],
+  'pod or machine': [['target', `${machinesHelp}; ${podsHelp}`]],
   node: [['node', 'a node, a glob, zone/a, or a comma-separated list']],
   link: [
     ['target', `${machinesHelp}; ${podsHelp}`],

@@ -38,6 +38,8 @@ export interface ClusterConfig {
   readonly images: readonly ModuleImage[]
   /** Directories of the host that every node has, as `HOST:NODE` or `HOST:NODE:ro`. They need the runtime `runc`. */
   readonly mounts: readonly string[]
+  /** The class of claims that name none. `faulty` needs the runtime `runc`. If undefined, an existing cluster keeps its default. */
+  readonly defaultStorageClass?: 'standard' | 'faulty' | undefined
   /** A directory of static pod manifests. The pods run on every node. */
   readonly podManifests: string | undefined
   /** A URL that returns a Pod or PodList. The pods run on every node. */
@@ -109,6 +111,7 @@ export const defaultClusterConfig: ClusterConfig = {
   podDelayMs: 0,
   images: [],
   mounts: [],
+  defaultStorageClass: undefined,
   podManifests: undefined,
   manifestUrl: undefined,
   manifestUrlHeaders: [],

@@ -243,6 +243,7 @@ function apiserverArgs(config: ClusterConfig, environment: ClusterEnvironment, i
     ...(config.advertiseAddress !== undefined && { network: { isListening: config.apiservers === 1, member: environment.member ?? 0 } }),
     ranges: { serviceCidrs: serviceRanges(environment, config.serviceCidr), nodePortFirst: 30000, nodePortLast: 32767 },
     hasNodes: hasNodes(config, environment),
+    storageClasses: { hasFaulty: config.runtime === 'runc', defaultName: config.defaultStorageClass },
     ...(config.runtime === 'runc' && { runtimeClasses: ['runc', 'stand-in'] }),
     ...(environment.rootCaPem !== undefined && { rootCaPem: environment.rootCaPem }),
     ...(environment.kubelets && {

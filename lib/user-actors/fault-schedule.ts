@@ -111,6 +111,6 @@ function generateFault(random: Random, action: FaultName, machines: readonly Sys
     const targets = random() < 0.5 ? [machine.name] : [machine.name, pick(random, others).name]
     return { ...fault, targets, ...(random() < oneWayShare && { oneWay: true }) }
   }
-  const targetsActor = targetType !== 'machine' && options.power !== true && machine.children.length > 1 && random() < 0.5
+  const targetsActor = !targetType.endsWith('machine') && options.power !== true && machine.children.length > 1 && random() < 0.5
   return targetsActor ? { ...fault, targets: [pick(random, machine.children).address] } : fault
 }

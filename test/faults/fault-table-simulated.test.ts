@@ -59,6 +59,7 @@ const requiredTargets = {
   part: [[nodes], [components], [neededMembers]],
   'part or pod': [[nodes], [components], [neededMembers], [pods]],
   machine: [[nodes, neededMembers, members]],
+  'pod or machine': [[neededMembers, members]], // Only real containers have faulty volumes.
   node: [[nodes]],
   link: [[nodes], [neededMembers]],
   pod: [[pods]],

@@ -26,13 +26,13 @@ const cases: [string, object, object, string?][] = [
     'a power loss warns that the volumes of real containers are not affected',
     { action: 'kill', targets: ['worker-1'], power: true },
     { runtimes: ['runc'] },
-    'the volumes of real containers lose no unsynced data'
+    'the volumes of real containers lose no unsynced data: use the StorageClass faulty'
   ],
   [
     'a power loss of only the container runtime also warns about volumes',
     { action: 'kill', targets: ['worker-1/runc'], power: true },
     { runtimes: ['runc'], parts: [{ address: 'worker-1/runc', thread: 'worker-1/runc', role: 'runc', state: 'running' }] },
-    'the volumes of real containers lose no unsynced data'
+    'the volumes of real containers lose no unsynced data: use the StorageClass faulty'
   ],
   [
     'kill names the pods that are not running',

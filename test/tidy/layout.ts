@@ -260,8 +260,10 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/containers/pod-network': { imports: [...ports, 'lib/kubernetes/network'], types: ['lib/kubernetes/kubelet'] },
   'lib/containers/pod-network/node': { imports: [...realPorts, 'lib/kubernetes/network', 'lib/containers/pod-network'], node: true },
+  'lib/containers/faulty-volume': { imports: [], types: ['lib/runtime/actor'] },
+  'lib/containers/faulty-volume/node': { imports: of('containers', 'directories faulty-volume'), types: ['lib/runtime/actor'], node: true },
   'lib/containers/runc/volumes': {
-    imports: ['lib/runtime/std', 'lib/io/namespace/node', 'lib/containers/directories'],
+    imports: ['lib/runtime/std', 'lib/io/namespace/node', ...of('containers', 'directories faulty-volume faulty-volume/node')],
     types: ['lib/kubernetes/kubelet'],
     node: true
   },
@@ -270,7 +272,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/containers/runc/node': {
     imports: [
       ...realPorts,
-      ...of('containers', 'directories image-store image-store/node pod-network/node runc runc/volumes runc/cgroups')
+      ...of('containers', 'directories faulty-volume image-store image-store/node pod-network/node runc runc/volumes runc/cgroups')
     ],
     types: ['lib/kubernetes/kubelet'],
     node: true
@@ -482,6 +484,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/runtime/protobuf',
       ...of('store', 'wal member etcd-storage'),
       ...of('kubernetes', 'feature-gates names object health network network/ingress-router/node proxy'),
+      ...of('containers', 'faulty-volume faulty-volume/node'),
       ...of('containers', 'registry host-program pod-network/node runtime/node runc/node shell/node host-program/node js-module/node'),
       'lib/faults',
       'lib/faults/threads',

@@ -99,6 +99,12 @@ function addContainerOptions(up: Command): void {
       'give every node a directory of this machine, for hostPath volumes; needs --runtime runc; repeatable',
       collectValues
     )
+    .addOption(
+      new Option(
+        '--default-storage-class <name>',
+        'the class of claims that name none; faulty volumes fail as disks do, and need --runtime runc'
+      ).choices(['standard', 'faulty'])
+    )
     .option('--kubelet-root-dir <directory>', 'where CSI and device drivers find each kubelet, as DIRECTORY/NODE', parseFilePath)
     .option(
       '--allow-host-ports <ports>',

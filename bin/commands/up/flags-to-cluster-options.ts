@@ -24,6 +24,7 @@ export interface UpOptions extends CommandOptions, EtcdOptions, ApiOptions {
   readonly apiservers: number
   readonly enableAdmissionPlugins?: string
   readonly proxyMode: ProxyMode
+  readonly defaultStorageClass?: 'standard' | 'faulty'
   readonly allowHostPorts?: readonly number[]
   readonly nodeThreads: 'each' | 'one'
   readonly controllerThreads: 'each' | 'one'
@@ -141,6 +142,7 @@ const basicOptionsOf = (options: UpOptions): ClusterOptions => ({
   ...(options.runtimeConfig === undefined ? {} : { runtimeConfig: options.runtimeConfig }),
   runtime: options.runtime,
   unknownImages: options.unknownImages,
+  ...(options.defaultStorageClass === undefined ? {} : { defaultStorageClass: options.defaultStorageClass }),
   ...(options.mount === undefined ? {} : { mounts: options.mount }),
   ...(options.podManifestPath === undefined ? {} : { podManifests: options.podManifestPath }),
   ...(options.manifestUrl === undefined ? {} : { manifestUrl: options.manifestUrl, manifestUrlHeaders: options.manifestUrlHeader ?? [] }),

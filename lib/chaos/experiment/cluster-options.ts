@@ -59,6 +59,7 @@ export const clusterOptions = {
     simulator: 'validated',
     hostAccess: value => (isMap(value) && value.extenders !== undefined ? connectsOutside : undefined)
   },
+  defaultStorageClass: { type: ['standard', 'faulty'] },
   serviceCidr: { type: 'text' },
   loopbackPods: { type: 'flag' },
   threadMemoryBytes: { type: nonNegativeRange },

@@ -11,7 +11,8 @@ import {
   KubeletConditions,
   needsRunningTarget,
   type TopologyQuery,
-  targetNamesOf
+  targetNamesOf,
+  volumeConditionOf
 } from '../../faults/index.js'
 import { type ConditionAppliers, runSteps, ThreadsHost, type ThreadsHostOptions } from '../../faults/threads/index.js'
 import { machineOf } from '../../runtime/actor/index.js'
@@ -21,7 +22,7 @@ import { wipeDisk } from '../data-dir.js'
 import type { ClusterActors, ClusterInfo } from '../read-only-cluster-views.js'
 import { ApiRules } from './api-rules.js'
 import { publishMachineAddresses, setLinks, stoppedNodes } from './broadcast-link-faults.js'
-import { applyDiskConditions, corruptMemberLog } from './disk-faults.js'
+import { applyDiskConditions, corruptMemberLog, cutVolumePower } from './disk-faults.js'
 import { actOnPod, applyPodConditions } from './pod-faults.js'
 import { setTraffic } from './pod-traffic-faults.js'
 import { TopologyDiscovery } from './topology-discovery.js'
@@ -86,6 +87,7 @@ export class ClusterFaultHost extends ThreadsHost {
     if (boot !== undefined) this.components.tellSupervisor(machineOf(boot.address), 'setBoot', boot)
     switch (act.act) {
       case 'kill':
+        return this.#kill(act)
       case 'pause':
         return super.perform(act)
       case 'killPod':
@@ -111,6 +113,7 @@ export class ClusterFaultHost extends ThreadsHost {
       links: links => setLinks(cluster, links, externalNodes),
       traffic: rules => Promise.all([publishMachineAddresses(cluster, externalNodes), setTraffic(cluster, rules)]),
       disks: disks => applyDiskConditions(cluster.runtime, disks),
+      volumes: faults => cluster.runtime.faultyVolumes.setConditions(pods => volumeConditionOf(faults, pods)),
       pods: pods => applyPodConditions(cluster, pods),
       gone: (gone, before) => this.#startInstances(before.filter(machine => !gone.includes(machine)))
     }
@@ -118,6 +121,15 @@ export class ClusterFaultHost extends ThreadsHost {
 
   override hitCounts(): FaultHitCounts {
     return this.#rules.hits
+  }
+
+  /** Volumes lose power after their containers have frozen, so that no program sees its data disappear. */
+  async #kill(act: Extract<HostAction, { readonly act: 'kill' }>): Promise<string> {
+    const runc = act.power ? this.components.targets.named(act.target).parts.find(({ actor }) => actor === 'runc') : undefined
+    const killed = await super.perform(act)
+    return runc === undefined
+      ? killed
+      : [killed, ...(await cutVolumePower(this.#cluster.runtime.faultyVolumes, machineOf(runc.address)))].join('\n')
   }
 
   /** Terminates a cloud instance. Its disk is wiped, and the cloud provider stops listing it. */

@@ -68,11 +68,13 @@ export class TopologyDiscovery {
     })
     const names = new Set(machines.map(({ name }) => name))
     const markIfExternal = (pod: PodInfo): PodInfo => (pod.node === '' || names.has(pod.node) ? pod : { ...pod, isForeign: true })
+    const faultyVolumes = this.#cluster.runtime.faultyVolumes.mounted.map(({ socket: _, ...volume }) => volume)
     const localTopology = {
       machines,
       parts,
       ...bypassesOf(this.#cluster),
       runtimes: runtimesOf(this.#cluster),
+      ...(faultyVolumes.length > 0 && { faultyVolumes }),
       ...(!hasSignals && { unpausable: ['program' as const] }),
       ...(typeof pods === 'string' ? { pods: [], podsProblem: pods } : { pods: podInfosOf(pods, this.#cluster).map(markIfExternal) })
     }

@@ -11,4 +11,4 @@ export {
 } from './descriptor-based-file-handle.js'
 export { PersistentDirectory, type VolumeFolders, volumeFolders, volumePaths } from './persistent-volume-directory.js'
 export { podFolderOf, podsFolderOf } from './pod-folders.js'
-export { measureDirectory, removeDirectory, setAccess, setVolumeOwnership } from './recursive-operations.js'
+export { measureDirectory, measureUsage, removeDirectory, setAccess, setVolumeOwnership } from './recursive-operations.js'

@@ -46,16 +46,21 @@ function listNames(directory: PathHandle): readonly Buffer[] {
 }
 
 /** Returns the disk usage of a directory in bytes, as `du` counts it. */
-export async function measureDirectory(path: string): Promise<number> {
-  let bytes = 0
+export const measureDirectory = async (path: string): Promise<number> => (await measureUsage(path)).bytes
+
+/** Like `measureDirectory`, but also counts the inodes. */
+export async function measureUsage(path: string): Promise<{ readonly bytes: number; readonly files: number }> {
+  const usage = { bytes: 0, files: 0 }
   const counted = new Set<number>()
   await walk(path, {
     enter({ stats }) {
-      if (!counted.has(stats.ino)) bytes += stats.blocks * blockBytes
+      if (counted.has(stats.ino)) return
+      usage.bytes += stats.blocks * blockBytes
+      usage.files++
       if (stats.isFile() && stats.nlink > 1) counted.add(stats.ino)
     }
   })
-  return bytes
+  return usage
 }
 
 /** Sets a file's owner and mode. The mode is set last, because changing the owner clears the setuid and setgid bits. */

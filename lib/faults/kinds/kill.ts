@@ -90,11 +90,17 @@ function volumeWarnings({ hit }: ResolvedFault, topology: FaultTopology): string
   const names = hit.parts.map(({ name }) => name)
   const runtimes = actorsIn(names, topology.parts).filter(({ address }) => /\/(containers|runc)$/.test(address))
   const machines = [...hit.machines, ...runtimes.map(({ address }) => machineOf(address))]
+  const faulty = (topology.faultyVolumes ?? []).filter(({ machine }) => machines.includes(machine))
+  const syncWarnings = faulty.every(({ detectsSync }) => detectsSync)
+    ? []
+    : ['data that only sync or syncfs saved is lost too: install perl']
+  if (faulty.length > 0) return ['only claims of the StorageClass faulty lose data', ...syncWarnings]
+  const advice = topology.runtimes?.includes('runc') === true ? ': use the StorageClass faulty' : ''
   return runtimeWarnings(
     { ...hit, machines },
     topology,
     ['runc', 'program', 'stand-in'],
-    containers => `the volumes of ${containers} lose no unsynced data`
+    containers => `the volumes of ${containers} lose no unsynced data${advice}`
   )
 }
 

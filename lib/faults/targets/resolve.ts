@@ -37,6 +37,7 @@ export function resolveTargets(kind: TargetingRules, fault: TargetedFault, local
   return withTargetPath(0, () => {
     const target = parseTarget(fault.targets[0] as string)
     if (target.of === 'pods') return resolvePodTargets(kind, fault, target.pods, topology)
+    if (kind.targetType === 'pod or machine') return { ...noTargets, machines: machinesAt(0) }
     const isHealing = kind.endsFaults === true
     const parts = resolveComponents(target.names, topology, {
       matchesAllInRole: isHealing || fault.pick !== undefined,

@@ -17,6 +17,15 @@ export interface FaultTopology {
   /** Nodes whose kubelet runs outside this process. Present only if there are any, and zones or their names were requested. */
   readonly foreign?: readonly ExternalNode[]
   readonly bypasses?: readonly LinkBypass[]
+  /** The mounted volumes of the StorageClass `faulty`. */
+  readonly faultyVolumes?: readonly FaultyVolumeInfo[]
+}
+
+interface FaultyVolumeInfo {
+  readonly machine: string
+  readonly pods: readonly Pick<PodInfo, 'namespace' | 'name'>[]
+  /** False if sync(2) and syncfs(2) do not make the volume's data durable. */
+  readonly detectsSync: boolean
 }
 
 /** Traffic that a pod or node is known to send, and that link faults cannot reach. */

@@ -10,6 +10,7 @@ import type { SocketAddress } from '../../io/sockets/index.js'
 import { type ActorFacts, ask, type Flow, sleep } from '../../runtime/actor/index.js'
 import { versionedResourceName, versionOf } from '../feature-gates/index.js'
 import { checkStoredServiceRanges } from './bootstrap/check-stored-ip-family.js'
+import type { StorageClassOptions } from './bootstrap/storage-classes.js'
 import type { NameServer, ServerContext } from './context/actor-protocol.js'
 import type { ServerOptions } from './options.js'
 import { bodyBytesMax } from './request/incoming-request.js'
@@ -47,6 +48,7 @@ export interface ApiServerStartupOptions extends Pick<ServerOptions, 'settings'>
   readonly hasNodes?: boolean
   /** The runtime handlers for which a RuntimeClass of the same name is created at startup. */
   readonly runtimeClasses?: readonly string[]
+  readonly storageClasses?: StorageClassOptions
 }
 
 const resourceTimeoutMs = 10_000
@@ -82,6 +84,7 @@ export function* runApiServerStartup(ctx: ServerContext, server: ApiServer, opti
     hasNodes,
     advertised,
     runtimeClasses,
+    storageClasses: options.storageClasses,
     member: network?.member,
     endpoint: endpoint ?? { address: '127.0.0.1', port: 6443 }
   })

@@ -115,7 +115,7 @@ export { defaultPreemptionPolicy, type PriorityClass, priorityClassKind, systemP
 export type { CSIDriver } from './storage/csi-driver.js'
 export type { CSINode, CSINodeDriver } from './storage/csi-node.js'
 export type { CSIStorageCapacity } from './storage/csi-storage-capacity.js'
-export { type StorageClass, standardStorageClass, storageClassKind } from './storage/storage-class.js'
+export { faultyStorageClass, type StorageClass, standardStorageClass, storageClassKind } from './storage/storage-class.js'
 export type { VolumeAttachment } from './storage/volume-attachment.js'
 export type { VolumeAttributesClass } from './storage/volume-attributes-class.js'
 export type { StorageVersionMigration } from './storagemigration/storage-version-migration.js'

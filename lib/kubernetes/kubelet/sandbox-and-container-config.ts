@@ -149,6 +149,18 @@ export interface HostMount {
   readonly hidden: readonly string[]
 }
 
+/** A claim whose volume fails as a disk does, and the pod through which disk faults reach it. */
+export interface FaultyClaim {
+  readonly name: string // The claim's `namespace/name`.
+  readonly capacityBytes: number
+  readonly pod: {
+    readonly uid: string
+    readonly namespace: string
+    readonly name: string
+    readonly labels: Readonly<Record<string, string>>
+  }
+}
+
 export interface VolumeFiles {
   readonly name: string
   readonly of?: string // The volume's name in the pod's spec.
@@ -169,6 +181,7 @@ export interface VolumeFiles {
    * is only its initial content.
    */
   readonly lasts?: boolean
+  readonly faulty?: FaultyClaim
   readonly isOnPodDisk?: boolean // True for an emptyDir without a medium, which stays on the node's disk until its pod is removed.
   /** Writes beyond this size fail with ENOSPC. A persistent volume holds at least as much as a volume without a limit. */
   readonly bytesMax?: number

@@ -189,3 +189,6 @@ export { providedNodeIpAnnotation, uninitializedTaint } from './external-cloud-p
 export { type KabukiPlural, kabukiGroup, kabukiGroupVersion, kabukiResourceNames } from './kabuki-api-group.js'
 export { isHeldByOtherMember, memberName, memberOf } from './member-machine-names.js'
 export { clusterDnsIndex, defaultServiceCidrName, serviceRangeFinalizer, serviceRangeReady } from './reserved-service-addresses.js'
+
+/** The provisioner of the StorageClass `faulty`. */
+export const faultyProvisioner = 'kabuki.dev/faulty'

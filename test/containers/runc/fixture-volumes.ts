@@ -9,6 +9,9 @@ const dataDir = process.argv[2] as string
 const node = await NodeNamespaces.open(`${dataDir}/node`)
 let beforeMount = (): void => undefined
 const watched: NodeMountNamespace = {
+  pid: node.pid,
+  path: node.path,
+  ended: node.ended,
   runFolder: node.runFolder,
   scratchFolder: node.scratchFolder,
   toHostPath: inside => node.toHostPath(inside),
@@ -17,7 +20,7 @@ const watched: NodeMountNamespace = {
     return node.run(argv)
   }
 }
-const volumes = new NodeVolumes(watched, { dataDir, machine: 'worker-1' })
+const volumes = new NodeVolumes(watched, { dataDir, machine: 'worker-1' }, async () => undefined)
 const pod = { uid: 'u' }
 let containers = 0
 

@@ -6,6 +6,7 @@ import { idMapping } from '../../../io/namespace/node/index.js'
 import { hostNetworkName } from '../../../io/network/index.js'
 import type { ContainerConfig, RuntimeEvent, SandboxConfig, SandboxReport } from '../../../kubernetes/kubelet/index.js'
 import type { PortServices } from '../../../runtime/threads/index.js'
+import { faultyVolumeName } from '../../faulty-volume/index.js'
 import type { ImageStore } from '../../image-store/node/index.js'
 import { PodNetwork } from '../../pod-network/node/index.js'
 import { NodeCgroups } from '../cgroups/index.js'
@@ -52,7 +53,9 @@ export class NodeRuntime {
       const [version, ids] = [/version (\S+)/.exec(versionOutput)?.[1] ?? 'unknown', idMapping()]
       images.pins.prune() // Removes the pins that earlier clusters left behind.
       const oomScoreMin = Number(fs.readFileSync('/proc/self/oom_score_adj', 'utf8'))
-      const volumes = new NodeVolumes(node, { dataDir, machine })
+      const volumes = new NodeVolumes(node, { dataDir, machine }, volume =>
+        services.directory.publish(faultyVolumeName, { ...volume, machine })
+      )
       const dependencies = { node, layers: layers.folder, images, volumes, cgroups, ids, oomScoreMin }
       const events = [
         ...(layers.isInMemory ? [rootInMemoryEvent] : []),

@@ -6,6 +6,9 @@ import * as fs from 'node:fs'
 export interface NodeMountNamespace {
   readonly runFolder: string
   readonly scratchFolder: string
+  readonly pid: number
+  readonly path: string
+  readonly ended: Promise<unknown>
   toHostPath(inside: string): string
   run(argv: readonly string[]): Promise<string>
 }

@@ -2,6 +2,7 @@
 // follows:
 //
 // - Claims and hostPaths are on the machine's disk, and survive a restart of the node.
+// - A claim of the class `faulty` is stored in the same way, but is reached through FUSE (see `faulty-mounts.ts`).
 // - A hostPath under `--mount` is the host's directory (see `node-root-with-host-mounts.ts`).
 // - An emptyDir is in the pod's folder on the machine's disk. With `medium: Memory`, a tmpfs is mounted there.
 // - ConfigMap, Secret, downward API and token volumes are in the node's tmpfs.
@@ -27,7 +28,9 @@ import {
   type VolumeFolders,
   volumeFolders
 } from '../../directories/index.js'
+import { checkFuse } from '../../faulty-volume/node/index.js'
 import { writeAtomically } from './atomic-writer.js'
+import { FaultyMounts, type FaultyVolumeListener } from './faulty-mounts.js'
 import { hostPathEvents } from './host-path-warnings.js'
 import { mountInDirectory, type NodeMountNamespace, unmount } from './mount-and-unmount-safely.js'
 import { MountedRoot } from './node-root-with-host-mounts.js'
@@ -61,10 +64,16 @@ export class NodeVolumes {
   readonly #folders: VolumeFolders
   readonly #podsFolder: string
   readonly #mountedRoot: MountedRoot
+  readonly #faultyMounts: FaultyMounts
   readonly #ids = idMapping()
   readonly #pods = new Map<string, PodState>()
 
-  constructor(node: NodeMountNamespace, { dataDir, machine }: { readonly dataDir: string; readonly machine: string }) {
+  constructor(
+    node: NodeMountNamespace,
+    { dataDir, machine }: { readonly dataDir: string; readonly machine: string },
+    onFaultyVolume: FaultyVolumeListener
+  ) {
+    this.#faultyMounts = new FaultyMounts(node, onFaultyVolume)
     this.#node = node
     this.#podsFolder = podsFolderOf(fs.realpathSync(dataDir), machine)
     this.#mountedRoot = new MountedRoot(node)
@@ -73,6 +82,7 @@ export class NodeVolumes {
 
   async open(volume: VolumeFiles): Promise<OpenedVolume> {
     if (volume.devices !== undefined) throw new Error(blockDevicesUnsupported)
+    if (volume.faulty !== undefined) checkFuse()
     const opened = await new PersistentDirectory(this.#folders, volume.name).open(volume)
     return volume.isNode === true ? { ...opened, events: await hostPathEvents(volume) } : opened
   }
@@ -138,7 +148,10 @@ export class NodeVolumes {
     }
     if (!volume.kept) return pod.written.has(volume.name) ? this.#projectedFolder(volume.name) : this.#writeProjected(pod, volume)
     // fsGroup is applied on the disk, where the host's directories are not mounted.
-    const volumeRoot = await this.#withHostMounts(await this.#prepareWritable(pod, volume, mount), volume)
+    const disk = await this.#prepareWritable(pod, volume, mount)
+    const volumeRoot = await (volume.faulty === undefined
+      ? this.#withHostMounts(disk, volume)
+      : this.#faultyMounts.mount(disk, volume.faulty))
     if (volume.at === undefined && subPath === '') return volumeRoot
     return this.#bindVerified(volumeRoot, resolveSubPath(this.#node.toHostPath(volumeRoot), volume, subPath), privatePath)
   }
@@ -250,6 +263,7 @@ export class NodeVolumes {
       for (const name of listDirectory(this.#node.toHostPath(`${folder}/containers`)))
         await this.#removeMounts(`${folder}/containers/${name}`)
       await removeDirectory(this.#node.toHostPath(folder))
+      await this.#faultyMounts.removePod(uid)
       // A tmpfs mounted there is invisible to this thread, and is detached when its mount point is removed.
       await removeDirectory(this.#emptyDirFolder(uid))
     }).finally(() => this.#pods.delete(uid))

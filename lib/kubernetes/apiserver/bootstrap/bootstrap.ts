@@ -4,7 +4,7 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
-import { type ServiceCIDR, serviceCIDRKind, standardStorageClass, systemPriorityClasses } from '../../kinds/index.js'
+import { type ServiceCIDR, serviceCIDRKind, systemPriorityClasses } from '../../kinds/index.js'
 import { defaultServiceCidrName, serviceRangeFinalizer, serviceRangeReady } from '../../names/index.js'
 import { formatTime } from '../../object/index.js'
 import { addressAt, parseCidr } from '../admission/services/cidr.js'
@@ -15,6 +15,7 @@ import type { Storage } from '../storage/storage-dependencies.js'
 import type { ClientTrust } from './authentication-info.js'
 import { ensureClusterDns } from './cluster-dns.js'
 import { kubernetesEndpoints } from './kubernetes-endpoints.js'
+import { ensureStorageClasses, type StorageClassOptions } from './storage-classes.js'
 import { writeWithRetry } from './write-with-retry.js'
 
 export interface BootstrapContext extends Storage {
@@ -42,6 +43,7 @@ export interface BootstrapEnvironment {
   readonly nameServer?: NameServer | undefined
   /** Without nodes, no storage class is created, because no claim could ever get a volume. */
   readonly hasNodes: boolean
+  readonly storageClasses?: StorageClassOptions | undefined
   /** A RuntimeClass of the same name is created for each of these handlers. */
   readonly runtimeClasses?: readonly string[] | undefined
 }
@@ -56,8 +58,7 @@ export function* bootstrap(context: BootstrapContext, send: LoopbackClient, envi
     const object = { apiVersion: 'scheduling.k8s.io/v1', kind: 'PriorityClass', ...priority }
     yield* writeWithRetry(send, 'POST', '/apis/scheduling.k8s.io/v1/priorityclasses', object)
   }
-  const standard = { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', ...standardStorageClass }
-  if (hasNodes) yield* writeWithRetry(send, 'POST', '/apis/storage.k8s.io/v1/storageclasses', standard)
+  if (hasNodes) yield* ensureStorageClasses(send, environment.storageClasses)
   for (const handler of environment.runtimeClasses ?? []) {
     const object = { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name: handler }, handler }
     yield* writeWithRetry(send, 'POST', '/apis/node.k8s.io/v1/runtimeclasses', object)

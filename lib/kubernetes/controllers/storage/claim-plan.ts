@@ -91,7 +91,8 @@ const noProvisioner = 'kubernetes.io/no-provisioner'
 
 function planProvision(name: string, storageClass: StorageClass | undefined, provisioners: ReadonlySet<string>): ClaimPlan {
   const failed = (message: string): ClaimPlan => ({ step: 'wait', ...withEvent('Warning', 'ProvisioningFailed', message) })
-  if (storageClass === undefined) return failed(`storageclass.storage.k8s.io ${JSON.stringify(name)} not found`)
+  const advice = name === 'faulty' ? ': start kabuki with --runtime runc to get this class' : ''
+  if (storageClass === undefined) return failed(`storageclass.storage.k8s.io ${JSON.stringify(name)} not found${advice}`)
   const { provisioner } = storageClass
   if (provisioner === noProvisioner) return failed('no volume plugin matched name: kubernetes.io/no-provisioner')
   if (provisioners.has(provisioner)) return { step: 'provision', provisioner, event: undefined }

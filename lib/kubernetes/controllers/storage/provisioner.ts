@@ -10,15 +10,20 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type EventRecorder, resources } from '../../client/index.js'
 import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '../../kinds/index.js'
-import { isKabukiNodeName } from '../../names/index.js'
+import { faultyProvisioner, isKabukiNodeName } from '../../names/index.js'
 import { claimKeyOf, classNameOf, isDelayedBinding, localVolumesPath, volumeAnnotations } from '../../volumes/index.js'
 import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
 
 /**
  * The names of the local provisioner in kind, minikube and Docker Desktop. Manifests written for those tools use these
- * names in their storage classes.
+ * names in their storage classes. The last one is kabuki's own, and the kubelet mounts its volumes differently.
  */
-export const localProvisioners: ReadonlySet<string> = new Set(['rancher.io/local-path', 'k8s.io/minikube-hostpath', 'docker.io/hostpath'])
+export const localProvisioners: ReadonlySet<string> = new Set([
+  'rancher.io/local-path',
+  'k8s.io/minikube-hostpath',
+  'docker.io/hostpath',
+  faultyProvisioner
+])
 
 export const volumeProvisioner: ControllerDefinition = {
   name: 'local-path-provisioner',

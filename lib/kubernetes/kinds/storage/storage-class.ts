@@ -2,7 +2,7 @@
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { Gates } from '../../feature-gates/index.js'
-import { names } from '../../names/index.js'
+import { faultyProvisioner, names } from '../../names/index.js'
 import {
   type ApiObject,
   age,
@@ -44,6 +44,9 @@ export const standardStorageClass: Omit<StorageClass, 'apiVersion' | 'kind'> = {
   reclaimPolicy: 'Delete',
   volumeBindingMode: 'WaitForFirstConsumer'
 }
+
+/** The class of volumes that lose unsynced data, fill up and take disk faults. It exists in clusters with real containers. */
+export const faultyStorageClass = { ...standardStorageClass, metadata: { name: 'faulty' }, provisioner: faultyProvisioner }
 
 const defaultAnnotations = ['storageclass.kubernetes.io/is-default-class', 'storageclass.beta.kubernetes.io/is-default-class']
 

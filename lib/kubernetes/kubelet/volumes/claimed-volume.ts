@@ -2,8 +2,9 @@
 // (desired_state_of_world_populator.go).
 
 import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../../kinds/index.js'
+import { faultyProvisioner } from '../../names/index.js'
 import { quantity, unitValue } from '../../object/index.js'
-import { isClaimOwnedBy, isFullyBound } from '../../volumes/index.js'
+import { isClaimOwnedBy, isFullyBound, volumeAnnotations } from '../../volumes/index.js'
 
 export interface ClaimedVolume {
   readonly claim: PersistentVolumeClaim
@@ -28,6 +29,7 @@ export interface ClaimLocation {
   readonly isBlock: boolean
   /** True for a local volume, to which the pod's `fsGroup` applies as in upstream. It does not apply to a hostPath. */
   readonly isLocal: boolean
+  readonly isFaulty?: boolean
 }
 
 /** Returns the location of a hostPath or local volume on the node. Any other kind of volume, including CSI, yields an error. */
@@ -43,6 +45,7 @@ export function resolveClaimLocation(pod: Pod, volume: Volume, name: string, fou
       path,
       isLocal: spec.hostPath === undefined,
       capacityBytes: unitValue(quantity(spec.capacity?.storage ?? '0')),
+      isFaulty: claimed.metadata.annotations?.[volumeAnnotations.provisionedBy] === faultyProvisioner,
       isBlock
     }
   const kind = Object.keys(spec).find(field => !nonSourceFields.has(field))

@@ -143,6 +143,8 @@ export class PodVolumes {
    */
   *#open(files: VolumeFiles, persistent: PersistentVolume | undefined): Flow<string | undefined> {
     const { runtime, recorder, facts, startedMs } = this.#host
+    if (files.faulty !== undefined && !runtime.capabilities.namespaces)
+      return 'only real containers can use a faulty volume: run this pod with --runtime runc and real images, or use the StorageClass standard'
     const opened = yield* runtime.openVolume(files)
     if (!opened.ok) return opened.error.detail
     for (const { type, reason, message } of opened.value.events ?? [])

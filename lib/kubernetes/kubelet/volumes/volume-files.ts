@@ -132,7 +132,15 @@ function locationOf(pod: Pod, volume: Volume, { claim, publishedOf }: VolumeSour
   if (!path.startsWith(`${localVolumesPath}/`))
     return { name: nodeVolume, isNode: true, at: path, lasts: true, rootMode: 0o755, skipsFsGroup: !isLocal }
   const device = isBlock && { at: 'device', devices: { device: capacityBytes } }
+  if (location.isFaulty === true) return { ...faultyLocationOf(pod, name ?? '', location), ...device }
   return { name: `host${path}`, nodePath: path, lasts: true, ...(capacityBytes > 0 && { bytesMax: capacityBytes }), ...device }
+}
+
+/** The volume's name differs from that of a hostPath with the same path, which must not reach its files. */
+function faultyLocationOf({ metadata }: Pod, claim: string, { path, capacityBytes }: ClaimLocation): VolumeLocation {
+  const { uid = '', namespace = '', name = '', labels = {} } = metadata
+  const faulty = { name: `${namespace}/${claim}`, capacityBytes, pod: { uid, namespace, name, labels } }
+  return { name: `faulty${path}`, nodePath: path, lasts: true, faulty }
 }
 
 const hostPathLocation = ({ hostPath }: Volume): ClaimLocation => ({
@@ -158,7 +166,7 @@ function nodePathOf({ metadata }: Pod, volume: Volume): string {
 
 type VolumeLocation = Pick<
   VolumeFiles,
-  'name' | 'isNode' | 'nodePath' | 'at' | 'lasts' | 'rootMode' | 'folder' | 'devices' | 'bytesMax'
+  'name' | 'isNode' | 'nodePath' | 'at' | 'lasts' | 'rootMode' | 'folder' | 'devices' | 'bytesMax' | 'faulty'
 > & {
   readonly skipsFsGroup?: boolean
 }

@@ -145,7 +145,7 @@ function suggestTargets({ history }: DashboardState, kind: FaultKind): string[] 
       : [...(targetType === 'node' || targetType === 'part or nothing' ? [] : ['store:leader']), ...machines]),
     ...(targetType.startsWith('part') ? actors.map(({ address }) => address) : []),
     ...(targetType.startsWith('part') && history.objectAt('services/specs/kube-system/kube-dns', us) !== undefined ? ['dns'] : []),
-    ...(targetType.endsWith('pod') ? pods : [])
+    ...(targetType.includes('pod') ? pods : [])
   ]
   return [...new Set(all)].slice(0, suggestionsMax)
 }

@@ -1,0 +1,53 @@
+// Knows the mounted faulty volumes, and sends faults to their servers. It runs in the main thread, so that it reaches a
+// volume while its node is paused or has no power.
+
+import type { LostData, MountedFaultyVolume } from '../containers/faulty-volume/index.js'
+import { VolumeControl } from '../containers/faulty-volume/node/index.js'
+import type { DiskCondition } from '../runtime/actor/index.js'
+
+type Pod = MountedFaultyVolume['pods'][number]
+type ConditionOf = (pods: readonly Pod[]) => DiskCondition
+
+export class FaultyVolumes {
+  readonly #currentPods: ReadonlyMap<string, Pod>
+  readonly #bySocket = new Map<string, { readonly volume: MountedFaultyVolume; readonly control: VolumeControl }>()
+  #conditionOf: ConditionOf | undefined
+
+  /** The values of `currentPods` have the latest labels, which may have changed since a volume was mounted. */
+  constructor(currentPods: ReadonlyMap<string, Pod>) {
+    this.#currentPods = currentPods
+  }
+
+  get mounted(): readonly MountedFaultyVolume[] {
+    return [...this.#bySocket.values()].map(({ volume }) => ({ ...volume, pods: this.#podsOf(volume) }))
+  }
+
+  update(volume: MountedFaultyVolume): Promise<void> {
+    const { socket } = volume
+    const control = this.#bySocket.get(socket)?.control ?? new VolumeControl(socket, () => this.#bySocket.delete(socket))
+    this.#bySocket.set(socket, { volume, control })
+    return this.applyConditions()
+  }
+
+  setConditions(conditionOf: ConditionOf): Promise<void> {
+    this.#conditionOf = conditionOf
+    return this.applyConditions()
+  }
+
+  async applyConditions(): Promise<void> {
+    const conditionOf = this.#conditionOf
+    if (conditionOf === undefined) return
+    await Promise.all([...this.#bySocket.values()].map(({ volume, control }) => control.setCondition(conditionOf(this.#podsOf(volume)))))
+  }
+
+  /** `lost` is undefined for a volume whose server did not reply. A volume without pods was unmounted, which syncs it. */
+  cutPower(machine: string): Promise<{ readonly claim: string; readonly lost: LostData | undefined }[]> {
+    const affected = [...this.#bySocket.values()].filter(({ volume }) => volume.machine === machine && volume.pods.length > 0)
+    return Promise.all(affected.map(async ({ volume, control }) => ({ claim: volume.claim, lost: await control.cutPower() })))
+  }
+
+  #podsOf({ pods }: MountedFaultyVolume): readonly Pod[] {
+    const current = [...this.#currentPods.values()]
+    return pods.map(pod => current.findLast(({ namespace, name }) => namespace === pod.namespace && name === pod.name) ?? pod)
+  }
+}

@@ -1,0 +1,118 @@
+// Applies faults to the requests of one mounted volume: it delays or fails syncs, takes away free space, and cuts power.
+// The kernel turns fdatasync(2), msync(2), O_SYNC and O_DSYNC into the same request as fsync(2).
+
+import * as fs from 'node:fs'
+import type { DiskCondition } from '../../../runtime/actor/index.js'
+import type { LostData, VolumeServerOptions, VolumeSpace } from '../index.js'
+import { FileSystem, isMappedWrite } from './file-system.js'
+import type { FuseConnection } from './fuse-connection.js'
+import { type ErrorCode, type FuseReply, type FuseRequest, initReply, opcodes } from './fuse-messages.js'
+import { hiddenFileId, SyncDetector } from './sync-detector.js'
+
+const changingOpcodes: readonly number[] = [opcodes.write, opcodes.setattr, opcodes.fallocate]
+
+const codeOf = (error: unknown): ErrorCode => (error as { readonly code?: ErrorCode }).code ?? 'EIO'
+
+export class FaultyDisk {
+  readonly syncDetector = new SyncDetector(() => this.#files.contents.unsynced.writeBackAll())
+  readonly #connection: FuseConnection
+  readonly #space: VolumeSpace
+  readonly #files: FileSystem
+  readonly #syncsToHost: boolean
+  /** Each function ends the delay of one sync. */
+  readonly #delayedSyncs = new Set<() => void>()
+  #condition: DiskCondition = {}
+  #hasPower = true
+
+  constructor(connection: FuseConnection, space: VolumeSpace, { directory, syncsToHost }: VolumeServerOptions) {
+    this.#connection = connection
+    this.#space = space
+    this.#files = new FileSystem(directory, space)
+    this.#syncsToHost = syncsToHost
+  }
+
+  setCondition(condition: DiskCondition): void {
+    this.#condition = condition
+    this.#space.isFilled = condition.isFull === true
+    if (condition.delayMs === undefined) for (const proceed of this.#delayedSyncs) proceed()
+  }
+
+  /** Every later request fails, so that the containers save nothing more as they die. */
+  cutPower(): LostData {
+    this.#hasPower = false
+    return this.#files.contents.loseUnsynced()
+  }
+
+  handle(request: FuseRequest): void {
+    switch (request.opcode) {
+      case opcodes.init:
+        return this.#reply(request, initReply(request))
+      case opcodes.interrupt:
+        return // A signal does not interrupt a wait for a disk.
+      case opcodes.forget:
+        return this.#forget(request.nodeId, request.int64(0))
+      case opcodes.batchForget:
+        for (let index = 0; index < request.int32(0); index++) this.#forget(request.int64(8 + 16 * index), request.int64(16 + 16 * index))
+        return
+      case opcodes.fsync:
+      case opcodes.fsyncdir:
+        return this.#delaySync(request, (request.int32(8) & 1) !== 0)
+      default:
+        return this.#attempt(request, () => this.#perform(request))
+    }
+  }
+
+  #perform(request: FuseRequest): void {
+    const hidden = this.syncDetector.handle(request)
+    if (hidden !== undefined) return this.#reply(request, hidden)
+    const reply = this.#files.handle(request)
+    const mayBeUnsynced = changingOpcodes.includes(request.opcode) && !isMappedWrite(request) && !this.#files.contents.unsynced.isEmpty
+    if (mayBeUnsynced) this.syncDetector.whenArmed(() => this.#reply(request, reply))
+    else this.#reply(request, reply)
+  }
+
+  #delaySync(request: FuseRequest, isDataOnly: boolean): void {
+    const sync = (): void => this.#attempt(request, () => this.#sync(request, isDataOnly))
+    if (this.#condition.delayMs === undefined) return sync()
+    const proceed = (): void => {
+      clearTimeout(timer)
+      this.#delayedSyncs.delete(proceed)
+      sync()
+    }
+    const timer = setTimeout(proceed, this.#condition.delayMs)
+    this.#delayedSyncs.add(proceed)
+  }
+
+  #sync(request: FuseRequest, isDataOnly: boolean): void {
+    if (Math.random() < (this.#condition.failShare ?? 0)) return this.#reply(request, 'EIO')
+    const { inodes, contents } = this.#files
+    const inode = inodes.get(request.nodeId)
+    contents.unsynced.writeBack(inode)
+    contents.unsynced.commitJournal()
+    if (!this.#syncsToHost) return this.#reply(request, [])
+    // The table may close its own descriptor while the sync runs.
+    const descriptor = fs.openSync(inodes.pathOf(inode), 'r')
+    const sync = isDataOnly ? fs.fdatasync : fs.fsync
+    sync(descriptor, error => {
+      this.#reply(request, error === null ? [] : codeOf(error))
+      fs.closeSync(descriptor)
+    })
+  }
+
+  #forget(id: number, count: number): void {
+    if (id !== hiddenFileId) this.#files.inodes.dereference(this.#files.inodes.get(id), count)
+  }
+
+  #attempt(request: FuseRequest, action: () => void): void {
+    if (!this.#hasPower) return this.#reply(request, 'EIO')
+    try {
+      action()
+    } catch (error) {
+      this.#reply(request, codeOf(error))
+    }
+  }
+
+  #reply(request: FuseRequest, result: FuseReply | ErrorCode): void {
+    this.#connection.reply(request, result)
+  }
+}

@@ -1,0 +1,151 @@
+// Decodes each FUSE request and performs it on a volume's directory. The offsets are those of the `fuse_*_in` structures.
+//
+// Other requests fail with ENOSYS. The kernel then does the work itself, as for copy_file_range(2) and lseek(2), or
+// reports that it is not supported, as for extended attributes and O_TMPFILE.
+
+import * as fs from 'node:fs'
+import type { VolumeSpace } from '../index.js'
+import { DirectoryEntries } from './directory-entries.js'
+import { DirectoryListing } from './directory-listing.js'
+import { FileContents } from './file-contents.js'
+import {
+  attributesReply,
+  type FuseReply,
+  type FuseRequest,
+  failWith,
+  opcodes,
+  openReply,
+  statfsReply,
+  writeReply
+} from './fuse-messages.js'
+import { type Entry, type Inode, InodeTable } from './inode-table.js'
+
+const { S_IFDIR, S_IFLNK, O_DIRECT } = fs.constants
+const changes = { mode: 1, uid: 2, gid: 4, size: 8, atime: 16, mtime: 32 } as const
+const listingsMax = 4096
+
+export const isMappedWrite = (request: FuseRequest): boolean => request.opcode === opcodes.write && (request.int32(20) & 1) !== 0
+
+export class FileSystem {
+  readonly inodes: InodeTable
+  readonly contents: FileContents
+  readonly #space: VolumeSpace
+  readonly #entries: DirectoryEntries
+  readonly #listings = new Map<number, DirectoryListing>()
+  #lastHandle = 0
+
+  constructor(directory: string, space: VolumeSpace) {
+    this.#space = space
+    // Linux writes an inode back before it evicts it.
+    this.inodes = new InodeTable(directory, space, inode => this.contents.unsynced.writeBack(inode))
+    this.contents = new FileContents(this.inodes, space)
+    this.#entries = new DirectoryEntries(this.inodes, space, this.contents.unsynced)
+  }
+
+  /** Throws an error with a `code` if the request fails. */
+  handle(request: FuseRequest): FuseReply {
+    this.inodes.closeUnused()
+    const inode = this.inodes.get(request.nodeId)
+    return this.#handleFile(request, inode) ?? this.#handleName(request, inode) ?? this.#handleListing(request, inode) ?? failWith('ENOSYS')
+  }
+
+  #handleFile(request: FuseRequest, inode: Inode): FuseReply | undefined {
+    switch (request.opcode) {
+      case opcodes.getattr:
+        return attributesReply(this.inodes.stat(inode))
+      case opcodes.setattr:
+        this.#setAttributes(request, inode)
+        return attributesReply(this.inodes.stat(inode))
+      case opcodes.readlink:
+        return [fs.readlinkSync(this.inodes.namedPathOf(inode), 'buffer')]
+      case opcodes.open:
+        return openReply()
+      case opcodes.read:
+        return [this.contents.read(inode, request.int64(8), request.int32(16))]
+      case opcodes.write: {
+        const source = isMappedWrite(request) ? 'mapped' : request.int32(32) & O_DIRECT ? 'direct' : 'buffered'
+        return writeReply(this.contents.write(inode, request.int64(8), request.body.subarray(40), source))
+      }
+      case opcodes.fallocate:
+        this.contents.allocate(inode, request.int64(8), request.int64(16), request.int32(24))
+        return []
+      case opcodes.release:
+        this.contents.close(inode)
+        return []
+      case opcodes.statfs:
+        return statfsReply(this.#space)
+      default:
+        return undefined
+    }
+  }
+
+  #handleName(request: FuseRequest, parent: Inode): FuseReply | undefined {
+    const entries = this.#entries
+    const entryAt = (offset: number): Entry => ({ parent, name: request.text(offset) })
+    switch (request.opcode) {
+      case opcodes.lookup:
+        return entries.lookUp(entryAt(0))
+      case opcodes.create:
+        return [...entries.create(entryAt(16), request, request.int32(4)), ...openReply()]
+      case opcodes.mknod:
+        return entries.create(entryAt(16), request, request.int32(0))
+      case opcodes.mkdir:
+        return entries.create(entryAt(8), request, request.int32(0) | S_IFDIR)
+      case opcodes.symlink:
+        return entries.create(entryAt(0), request, S_IFLNK, request.text(0, 1))
+      case opcodes.link:
+        return entries.link(this.inodes.get(request.int64(0)), entryAt(8))
+      case opcodes.unlink:
+      case opcodes.rmdir:
+        entries.remove(entryAt(0))
+        return []
+      case opcodes.rename:
+      case opcodes.rename2: {
+        const [offset, flags] = request.opcode === opcodes.rename ? [8, 0] : [16, request.int32(8)]
+        entries.rename(entryAt(offset), { parent: this.inodes.get(request.int64(0)), name: request.text(offset, 1) }, flags)
+        return []
+      }
+      default:
+        return undefined
+    }
+  }
+
+  #handleListing(request: FuseRequest, directory: Inode): FuseReply | undefined {
+    switch (request.opcode) {
+      case opcodes.opendir:
+        if (this.#listings.size >= listingsMax) failWith('ENFILE')
+        this.#listings.set(++this.#lastHandle, new DirectoryListing(this.inodes, directory))
+        return openReply(this.#lastHandle)
+      case opcodes.readdir:
+        return (this.#listings.get(request.int64(0)) ?? failWith('EBADF')).read(request.int64(8), request.int32(16))
+      case opcodes.releasedir:
+        this.#listings.get(request.int64(0))?.close()
+        this.#listings.delete(request.int64(0))
+        return []
+      default:
+        return undefined
+    }
+  }
+
+  #setAttributes(request: FuseRequest, inode: Inode): void {
+    const has = (change: keyof typeof changes): boolean => (request.int32(0) & changes[change]) !== 0
+    const [path, chown, utimes] =
+      inode.type === S_IFLNK
+        ? [this.inodes.namedPathOf(inode), fs.lchownSync, fs.lutimesSync]
+        : [this.inodes.pathOf(inode), fs.chownSync, fs.utimesSync]
+    if (has('size')) this.contents.truncate(inode, request.int64(16))
+    if (has('uid') || has('gid')) chown(path, has('uid') ? request.int32(76) : -1, has('gid') ? request.int32(80) : -1)
+    if (has('mode')) fs.chmodSync(this.inodes.pathOf(inode), request.int32(68) & 0o7777)
+    if (!has('atime') && !has('mtime')) return
+    const { atimeNs, mtimeNs } = this.inodes.stat(inode)
+    const timeAt = (seconds: number, nanos: number): bigint =>
+      BigInt(request.int64(seconds)) * 1_000_000_000n + BigInt(request.int32(nanos))
+    utimes(path, toSeconds(has('atime') ? timeAt(32, 56) : atimeNs), toSeconds(has('mtime') ? timeAt(40, 60) : mtimeNs))
+  }
+}
+
+/** Node.js rounds down to microseconds, so half of one is added to a fraction. It accepts a time before 1970 only as a string. */
+function toSeconds(timeNs: bigint): string {
+  const micros = Number(timeNs / 1000n)
+  return String((micros % 1e6 === 0 ? micros : micros + 0.5) / 1e6)
+}

@@ -1,0 +1,47 @@
+// The process that serves one faulty volume. It prints a `VolumeServerInfo` once the volume is mounted.
+//
+// It runs outside its node and outlives the cluster's threads, because a dying container still writes back its mapped
+// pages. It exits when stdin has ended and the mount is gone. It never touches that mount, which would deadlock.
+
+import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
+import * as net from 'node:net'
+import { createInterface } from 'node:readline'
+import { measureUsage } from '../../directories/index.js'
+import { type LostData, type VolumeCommand, type VolumeServerInfo, type VolumeServerOptions, VolumeSpace } from '../index.js'
+import { FaultyDisk } from './faulty-disk.js'
+import { FuseConnection } from './fuse-connection.js'
+
+async function serve(options: VolumeServerOptions): Promise<VolumeServerInfo> {
+  const space = new VolumeSpace(options.capacityBytes, await measureUsage(options.directory))
+  const connection = new FuseConnection(options)
+  const disk = new FaultyDisk(connection, space, options)
+  const control = net.createServer(client => {
+    const lines = createInterface({ input: client.on('error', () => undefined) }).on('error', () => undefined)
+    lines.on('line', line => client.write(`${JSON.stringify(perform(disk, JSON.parse(line)))}\n`))
+  })
+  const exit = (): void => {
+    control.close()
+    process.exit()
+  }
+  connection.listen(request => disk.handle(request), exit)
+  const socket = `/proc/${process.pid}/cwd/${randomUUID()}` // The real path may be too long for a socket.
+  await once(control.listen(socket), 'listening')
+  const detectsSync = await disk.syncDetector.start(`/proc/${options.namespacePid}/root${options.mountPoint}`)
+  process.stdin.resume().on('close', () => {
+    disk.setCondition({}) // A process cannot die while it waits for a sync.
+    disk.syncDetector.stop()
+  })
+  return { socket, detectsSync }
+}
+
+function perform(disk: FaultyDisk, command: VolumeCommand): LostData {
+  if (command.type === 'cutPower') return disk.cutPower()
+  disk.setCondition(command.condition)
+  return { files: 0, bytes: 0 }
+}
+
+serve(JSON.parse(process.argv[2] as string)).then(
+  info => process.stdout.write(`${JSON.stringify(info)}\n`),
+  (error: Error) => process.stderr.write(error.message, () => process.exit(1))
+)

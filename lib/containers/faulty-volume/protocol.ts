@@ -1,0 +1,38 @@
+// The messages between a volume's server process, the node that mounts the volume, and the main thread, which injects faults.
+
+import type { DiskCondition } from '../../runtime/actor/index.js'
+
+export interface VolumeServerOptions {
+  /** The directory that holds the files. Only the server may change it. */
+  readonly directory: string
+  readonly capacityBytes: number
+  /** A process in the mount namespace that gets the volume. */
+  readonly namespacePid: number
+  readonly mountPoint: string
+  /** Whether a sync is passed on to the host's disk. */
+  readonly syncsToHost: boolean
+}
+
+export interface VolumeServerInfo {
+  /** The Unix socket that takes a `VolumeCommand` on each line, and replies to each with a `LostData`. */
+  readonly socket: string
+  /** False if the server cannot notice sync(2) and syncfs(2). */
+  readonly detectsSync: boolean
+}
+
+export type VolumeCommand = { readonly type: 'setCondition'; readonly condition: DiskCondition } | { readonly type: 'cutPower' }
+
+export interface LostData {
+  readonly files: number
+  readonly bytes: number
+}
+
+/** A node publishes a `MountedFaultyVolume` under this name whenever the pods that use it change. */
+export const faultyVolumeName = 'faulty volume'
+
+export interface MountedFaultyVolume extends VolumeServerInfo {
+  readonly machine: string
+  /** The claim, as `namespace/name`. */
+  readonly claim: string
+  readonly pods: readonly { readonly namespace: string; readonly name: string; readonly labels: Readonly<Record<string, string>> }[]
+}

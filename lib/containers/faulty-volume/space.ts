@@ -1,0 +1,52 @@
+// Counts the blocks and inodes of a volume, and decides what fits. As on a disk, holes take no space, and overwriting
+// needs none.
+
+import { pageBytes } from './unsynced-data.js'
+
+const filesMin = 1024
+/** This also bounds the inodes that the server keeps in memory. */
+const filesMax = 1 << 20
+
+interface FileExtent {
+  readonly size: number
+  readonly allocatedBytes: number
+  /** Whether the page at this offset reads as zeros. In a sparse file, such a page is taken for a hole. */
+  isZero(offset: number): boolean
+}
+
+export class VolumeSpace {
+  readonly capacityBytes: number
+  readonly capacityFiles: number
+  usedBytes: number
+  usedFiles: number
+  /** True while a fault takes up all free space. */
+  isFilled = false
+
+  constructor(capacityBytes: number, used: { readonly bytes: number; readonly files: number }) {
+    this.capacityBytes = capacityBytes
+    this.capacityFiles = Math.min(filesMax, Math.max(filesMin, Math.floor(capacityBytes / pageBytes)))
+    this.usedBytes = used.bytes
+    this.usedFiles = used.files
+  }
+
+  get freePages(): number {
+    return this.isFilled ? 0 : Math.max(0, Math.floor((this.capacityBytes - Math.max(0, this.usedBytes)) / pageBytes))
+  }
+
+  get freeFiles(): number {
+    return Math.max(0, this.capacityFiles - this.usedFiles)
+  }
+
+  /** Returns how many bytes at the start of a range can be written or allocated. */
+  fittingBytes({ size, allocatedBytes, isZero }: FileExtent, offset: number, length: number): number {
+    const [start, end] = [offset - (offset % pageBytes), offset + length]
+    let free = this.freePages
+    if (end - start <= free * pageBytes) return length
+    const isSparse = allocatedBytes < size
+    for (let at = start; at < end; at += pageBytes) {
+      const isHole = isSparse ? at >= size || isZero(at) : at >= allocatedBytes
+      if (isHole && --free < 0) return Math.max(0, at - offset)
+    }
+    return length
+  }
+}
