@@ -5,6 +5,7 @@
 
 import { clusterOptions } from '../../lib/chaos/experiment/cluster-options.js'
 import { assertionsMax, probesMax, stepsMax } from '../../lib/chaos/experiment/experiment.js'
+import { clientsMax } from '../../lib/chaos/experiment/workload/workload-parser.js'
 import { percentiles } from '../../lib/chaos/probe/index.js'
 import { camelCase, catalogue, faultOptionsOf, targetParametersOf } from '../../lib/faults/index.js'
 
@@ -41,7 +42,12 @@ const condition = more => ({ ...object({ ...conditionFields, ...more }), oneOf: 
 /** The fields of each kind of step. The first one names it. */
 const stepKinds = [
   { fault: described('Starts a fault without waiting.', ref('fault')) },
-  { wait: described('Waits for a time or a condition.', { anyOf: [ref('duration'), ref('condition')] }), within },
+  {
+    wait: described('Waits for a time, a condition or acknowledged writes.', {
+      anyOf: [ref('duration'), ref('condition'), object({ writes: integer(1) }, ['writes'])]
+    }),
+    within
+  },
   { expect: described('Requires a condition to hold now.', ref('condition')), for: ref('duration') },
   { clock: described("Advances the cluster's clock.", ref('duration')) },
   { apply: described('Applies files or objects without waiting.', ref('manifests')) },
@@ -67,6 +73,24 @@ const probeFields = {
   answered: bounds({ type: 'string', pattern: '^\\d+(\\.\\d+)? ?%$' }),
   longestOutage: ref('durationBounds'),
   latency: object(mapValues(percentiles, () => ref('durationBounds')))
+}
+
+const stringMap = { type: 'object', additionalProperties: { type: 'string' } }
+const workloadFields = {
+  image: text('An image with sh, sleep and the client program.'),
+  check: { enum: ['set', 'register'] },
+  write: text('A shell command that stores $VALUE.'),
+  read: text('A shell command that prints all values of the set, or the value of the register.'),
+  setup: text('A shell command that must succeed once before the first write.'),
+  clients: integer(1, clientsMax),
+  every: ref('duration'),
+  timeout: ref('duration'),
+  within,
+  settle: described('How long a value must stay missing from a set to count as lost. Default: 10s.', ref('duration')),
+  consumes: described('Whether a read removes the values that it prints.', { type: 'boolean' }),
+  namespace,
+  labels: stringMap,
+  env: { anyOf: [stringMap, list({ type: 'object' })] }
 }
 
 function clusterOptionSchema({ type }) {
@@ -99,7 +123,7 @@ function faultSchema(kind) {
     [field, faultOptionSchema(option, true)],
     [camelCase(option.flag), described(option.help, faultOptionSchema(option, false))]
   ])
-  const targets = described(parameters[0].help, list({ type: 'string' }, parameters.length))
+  const targets = described(parameters[0].help, list(ref('target'), parameters.length))
   const fields = { action: described(kind.summary, { const: kind.name }), targets, id: { type: 'string' }, ...Object.fromEntries(options) }
   return object(fields, parameters[0].isRequired ? ['action', 'targets'] : ['action'])
 }
@@ -108,6 +132,13 @@ const definitions = {
   duration: { type: ['string', 'number'], pattern: '^[-+]?(0|([\\d.]+(ns|[uµμ]s|ms|[smhd]))+)$', minimum: 0, maximum: 0 },
   durationBounds: bounds(ref('duration')),
   manifests: oneOrList({ type: ['string', 'object'] }),
+  target: {
+    anyOf: [
+      { type: 'string' },
+      object({ podFrom: text('A command that prints the pod to hit.') }, ['podFrom']),
+      object({ nodeFrom: text('A command that prints the pod whose node to hit.') }, ['nodeFrom'])
+    ]
+  },
   condition: condition({}),
   steps: { ...list(ref('step'), stepsMax), minItems: 1 },
   step: { anyOf: stepKinds.map(fields => object({ ...fields, name }, Object.keys(fields).slice(0, 'with' in fields ? 2 : 1))) },
@@ -123,6 +154,10 @@ const fileFields = {
   cluster: described('Options of startCluster.', object({ ...mapValues(clusterOptions, clusterOptionSchema), nodeGrace: ref('duration') })),
   manifests: described('Inline objects, or paths relative to this file.', ref('manifests')),
   probes: described('Calls that repeat during the run.', list(object(probeFields, ['call']), probesMax)),
+  workload: described(
+    'Clients that write and read, and whose history is checked.',
+    object(workloadFields, ['image', 'check', 'write', 'read'])
+  ),
   always: described('Conditions that must hold from the first step to the end.', list(condition({ name }), assertionsMax)),
   steps: ref('steps'),
   eventually: described('Conditions that must hold after healing.', list(condition({ name, within }), assertionsMax))

@@ -311,6 +311,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('kubernetes', 'feature-gates object yaml health client'),
       'lib/faults',
       'lib/junit',
+      'lib/checkers',
       'lib/chaos/probe'
     ],
     types: ['lib/topology', 'lib/runtime/trace']

@@ -13,6 +13,8 @@ import {
   rejectedReport,
   rejectHostAccess,
   rejectUnsimulatedOptions,
+  rejectWorkload,
+  renderHtmlReport,
   reportLines,
   seedDefault
 } from '../../../lib/chaos/experiment/index.js'
@@ -33,6 +35,7 @@ export interface ExperimentOptions extends CommandOptions {
   readonly seed?: number
   readonly allowHostAccess?: boolean
   readonly sim?: boolean
+  readonly html?: string
   readonly junit?: string
   readonly trace?: string
 }
@@ -54,11 +57,15 @@ export async function runExperiment(file: string, options: ExperimentOptions): P
   let report: ExperimentReport
   try {
     // Fail early if an output file cannot be written, and leave no stale report behind.
-    for (const output of [options.junit, options.trace]) if (output !== undefined) truncateOutput(output, file)
+    for (const output of [options.html, options.junit, options.trace]) if (output !== undefined) truncateOutput(output, file)
     const experiment = readExperiment(file, readTextWithLimit(file), name => readTextWithLimit(path.resolve(path.dirname(file), name)))
     seed = options.seed ?? experiment.seed ?? seedDefault
     const run = options.sim === true ? executeInSimulator : executeOnThreads
-    report = await run(experiment, options, { seed, signal, onProgress: activity => progress.update(activity) })
+    report = await run({ ...experiment, recordsTimeline: options.html !== undefined }, options, {
+      seed,
+      signal,
+      onProgress: activity => progress.update(activity)
+    })
   } catch (error) {
     report = rejectedReport({ file, host: options.sim === true ? 'simulator' : 'threads', seed }, describeError(error))
   }
@@ -67,14 +74,16 @@ export async function runExperiment(file: string, options: ExperimentOptions): P
   exitWhenWritten() // Interrupted connections may keep the process alive.
 }
 
-function printReport(report: ExperimentReport, { output, junit }: ExperimentOptions): void {
+function printReport(report: ExperimentReport, { output, junit, html }: ExperimentOptions): void {
   process.exitCode = exitCodes[report.result]
   const hasStarted = report.checks.some(({ result }) => result !== 'skipped') || report.tookMs > 0
-  if (output === 'json') write(`${JSON.stringify(report, null, 2)}\n`)
+  if (output === 'json') write(`${JSON.stringify({ ...report, timeline: undefined }, null, 2)}\n`)
   else if (hasStarted) write(`${reportLines(report, reportWidth).join('\n')}\n`)
   for (const error of report.errors) printError(error)
   try {
     if (junit !== undefined && path.resolve(junit) !== path.resolve(report.file)) writeFileSync(junit, formatJunitReport(report))
+    if (html !== undefined && path.resolve(html) !== path.resolve(report.file))
+      writeFileSync(html, renderHtmlReport({ title: report.question || report.file, runs: [report] }))
   } catch (error) {
     if (report.result !== 'error') printError(error)
     process.exitCode = exitCodes.error
@@ -98,6 +107,7 @@ function readTextWithLimit(file: string): string {
 
 async function executeInSimulator(experiment: Experiment, { trace }: ExperimentOptions, context: RunContext): Promise<ExperimentReport> {
   rejectCommands(experiment)
+  rejectWorkload(experiment, 'containers in the simulator run no commands: remove --sim')
   rejectUnsimulatedOptions(experiment, 'command')
   await validateCluster(experiment)
   const { runInSimulator } = await loadSimulatedExperiment()

@@ -43,6 +43,7 @@ export const define = (command: Command): void =>
     .option('--history <directory>', 'where to save the request history; default: saved only if a guarantee is violated', parseFilePath)
     .option('--sim', 'run the experiment in the simulator, where the same seed gives the same run')
     .option('--allow-host-access', 'let the experiment’s `cluster` use this machine’s files and ports, and outside addresses')
+    .option('--html <file>', 'write a page that plots the experiment’s latency and failures', parseFilePath)
     .option('--junit <file>', 'write the experiment’s report as JUnit XML', parseFilePath)
     .option('--trace <file>', 'write the experiment’s trace for `kabuki playground`; a .gz file is compressed', parseFilePath)
     .addOption(dataDirOption())
@@ -50,7 +51,7 @@ export const define = (command: Command): void =>
     .action((file: string | undefined, options: ChaosRunOptions & ExperimentOptions) => run(command, file, options))
 
 const randomRunOptions = ['for', 'check', 'faults', 'probe', 'history']
-const experimentOptions = ['sim', 'junit', 'trace', 'allowHostAccess']
+const experimentOptions = ['sim', 'html', 'junit', 'trace', 'allowHostAccess']
 
 async function run(command: Command, file: string | undefined, options: ChaosRunOptions & ExperimentOptions): Promise<void> {
   const misplaced = (file === undefined ? experimentOptions : randomRunOptions).find(name => command.getOptionValueSource(name) === 'cli')

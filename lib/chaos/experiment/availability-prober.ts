@@ -14,6 +14,7 @@ import { type ApiCall, awaitResult, type ExperimentHost, sleep, type Task } from
 import type { ObjectSelection } from './expected-condition.js'
 import type { ActionStep, ProbeWithBounds } from './experiment.js'
 import type { Disruption } from './step-executor.js'
+import { SampleRecorder } from './timeline.js'
 import { isBounded } from './value-parsers.js'
 
 /** The ConfigMap that the `api/write` probe writes to. It is deleted at the end of the run. */
@@ -36,6 +37,7 @@ export interface ProberRunState {
 export class ExperimentProber {
   readonly probe: ProbeWithBounds
   readonly stats: OutageTracker
+  readonly samples: SampleRecorder
   readonly #host: ExperimentHost
   readonly #activeDisruptions = new Map<Disruption, (endedMs: number) => void>()
   /** How many of the disruptions have been recorded in the statistics. */
@@ -47,6 +49,7 @@ export class ExperimentProber {
     this.#host = host
     this.probe = probe
     this.stats = new OutageTracker(probe.everyMs)
+    this.samples = new SampleRecorder(probe.name)
     this.#target = probe.call
   }
 
@@ -97,7 +100,12 @@ export class ExperimentProber {
           pendingCalls.push({ atMs, task: this.#call() })
         dueMs = atMs - (atMs % this.probe.everyMs) + this.probe.everyMs
       }
-      for (const call of pendingCalls) call.response ??= call.task.next().value ?? undefined
+      for (const call of pendingCalls.filter(({ response }) => response === undefined)) {
+        call.response = call.task.next().value ?? undefined
+        if (call.response === undefined) continue
+        const { isAnswered, why, tookMs = atMs - call.atMs } = call.response
+        this.samples.add({ atMs: call.atMs, tookMs, outcome: isAnswered ? 'succeeded' : 'failed', detail: why })
+      }
       // A call is attributed to a fault when the call is recorded, so the faults must be recorded first.
       while (this.#recordedCount < disruptions.length && disruptions[this.#recordedCount]?.response?.done !== false)
         this.#recordDisruption(disruptions[this.#recordedCount++] as Disruption, startedMs)

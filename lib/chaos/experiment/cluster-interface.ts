@@ -22,7 +22,23 @@ export interface ExperimentHost {
   probe(probe: Probe): PendingResult<ProbeCallResult>
   /** Starts a shell command. This is absent if no external program can reach the cluster. */
   run?(command: string): RunningCommand
+  /** Runs a command in a container, without using the API or the network. This is absent if containers run no programs. */
+  exec?(command: ContainerCommand): PendingResult<ContainerCommandResult>
 }
+
+export interface ContainerCommand {
+  readonly node: string
+  readonly namespace: string
+  readonly pod: string
+  readonly container: string
+  readonly argv: readonly string[]
+  readonly timeoutMs: number
+}
+
+/** After an `error`, the command may or may not have run. */
+export type ContainerCommandResult =
+  | { readonly code: number; readonly stdout: string; readonly stderr: string; readonly timedOut: boolean; readonly isTruncated: boolean }
+  | { readonly error: string }
 
 export interface ApiCall {
   readonly method: 'GET' | 'POST' | 'PATCH' | 'DELETE'
@@ -68,7 +84,7 @@ export function* awaitResult<V>(pending: PendingResult<V>, path?: string): Task<
   return pending.value as V
 }
 
-export function* sleep(host: ExperimentHost, forMs: number): Task<void> {
+export function* sleep(host: Pick<ExperimentHost, 'nowMs'>, forMs: number): Task<void> {
   for (const deadlineMs = host.nowMs() + forMs; host.nowMs() < deadlineMs; ) yield
 }
 

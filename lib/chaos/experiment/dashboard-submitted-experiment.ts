@@ -8,7 +8,7 @@ import { rejectHostAccess } from './cluster-field-parser.js'
 import { type Experiment, ExperimentError } from './experiment.js'
 import { readExperiment } from './experiment-file-parser.js'
 import type { ExperimentCheck, ExperimentReport } from './report.js'
-import { rejectCommands } from './run-experiment.js'
+import { rejectCommands, rejectWorkload } from './run-experiment.js'
 
 export interface SubmittedExperiment {
   /** The file name to use in error messages and in the report. */
@@ -41,6 +41,7 @@ export function readSubmittedExperiment(input: unknown): Experiment {
     throw new Error(`the dashboard cannot read files: write the objects of ${name} inline, or use \`kabuki chaos run\``)
   })
   rejectCommands(experiment, 'the dashboard cannot run programs: use the steps apply, patch, delete and drain, or `kabuki chaos run`')
+  rejectWorkload(experiment, 'the dashboard cannot run its clients: use `kabuki chaos run`')
   rejectHostAccess(experiment, 'the dashboard does not allow that, so use `kabuki chaos run`')
   return experiment
 }

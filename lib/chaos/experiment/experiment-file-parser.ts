@@ -11,6 +11,7 @@ import { assertionsMax, type Experiment, type ExperimentAssertion, ExperimentErr
 import { readProbeWithBounds } from './probe-parser.js'
 import { type FileLoader, StepReader } from './step-parser.js'
 import { readDuration, readMapList } from './value-parsers.js'
+import { readWorkload } from './workload/workload-parser.js'
 
 const problemsShownMax = 10
 
@@ -26,7 +27,7 @@ export function readExperiment(file: string, text: string, load: FileLoader): Ex
   const fields = new ConfigReader(parseDocument(file, text))
   const lines = lineNumbersByPath(text)
   const lineOf = (path: string): number => nearestLine(lines, path)
-  const reader = new StepReader(load)
+  const reader = new StepReader(load, fields.names.includes('workload'))
   const experiment: Experiment = {
     file,
     question: fields.text('question').trim(),
@@ -35,6 +36,7 @@ export function readExperiment(file: string, text: string, load: FileLoader): Ex
     cluster: fields.has('cluster') ? readCluster(fields.map('cluster')) : undefined,
     manifests: reader.manifests(fields, 'manifests'),
     probes: readMapList(fields, 'probes', probesMax).map(readProbeWithBounds),
+    workload: fields.has('workload') || fields.names.includes('workload') ? readWorkload(fields.map('workload')) : undefined,
     always: readMapList(fields, 'always', assertionsMax).map(readAssertion),
     steps: reader.steps(fields, 'steps'),
     eventually: readMapList(fields, 'eventually', assertionsMax).map(assertion => ({

@@ -18,8 +18,11 @@ export interface Experiment {
    * (see `reuse-dashboard-cluster.ts`).
    */
   readonly sharedClusterNote?: string
+  /** If true, the report has a `timeline` for the HTML page. */
+  readonly recordsTimeline?: boolean
   readonly manifests: readonly Manifest[]
   readonly probes: readonly ProbeWithBounds[]
+  readonly workload: DataWorkload | undefined
   readonly always: readonly ExperimentAssertion[]
   readonly steps: readonly ExperimentStep[]
   readonly eventually: readonly (ExperimentAssertion & { readonly withinMs: number })[]
@@ -65,8 +68,40 @@ export interface ProbeWithBounds extends ExperimentElement {
   readonly longestOutageMs: Bounds
 }
 
+/** Clients that write and read during the run, and whose history is checked. */
+export interface DataWorkload extends ExperimentElement {
+  readonly image: string
+  readonly check: 'set' | 'register'
+  readonly write: string
+  readonly read: string
+  /** A command that must succeed once before the first write, or an empty string. */
+  readonly setup: string
+  /** If undefined, there is a client on each node. */
+  readonly clients: number | undefined
+  readonly everyMs: number
+  readonly timeoutMs: number
+  /** How long to retry the commands that must succeed: those before the first step, the search for a target, and the final read. */
+  readonly withinMs: number
+  /** How long a value must stay missing from a set to count as lost. */
+  readonly settleMs: number
+  /** True if a read removes the values that it prints, as from a queue. */
+  readonly consumes: boolean
+  readonly namespace: string
+  readonly labels: Readonly<Record<string, string>>
+  readonly env: readonly object[]
+}
+
+/** A command that prints a pod. That pod, or its node, replaces the placeholder at `index` in a fault's targets. */
+export interface TargetCommand {
+  readonly path: string
+  readonly index: number
+  readonly hits: 'pod' | 'node'
+  readonly command: string
+}
+
 export type StepAction =
-  | { readonly verb: 'fault'; readonly fault: Fault }
+  | { readonly verb: 'fault'; readonly fault: Fault; readonly targetCommands: readonly TargetCommand[] }
+  | { readonly verb: 'awaitWrites'; readonly count: number; readonly withinMs: number }
   | { readonly verb: 'sleep'; readonly forMs: number }
   | { readonly verb: 'wait'; readonly condition: ExperimentCondition; readonly withinMs: number }
   | { readonly verb: 'expect'; readonly condition: ExperimentCondition; readonly forMs: number }

@@ -2,7 +2,14 @@
 // report. This folder does no I/O.
 
 export { rejectHostAccess, rejectUnsimulatedOptions } from './cluster-field-parser.js'
-export type { ApiCall, ExperimentHost, PendingResult, RunningCommand } from './cluster-interface.js'
+export type {
+  ApiCall,
+  ContainerCommand,
+  ContainerCommandResult,
+  ExperimentHost,
+  PendingResult,
+  RunningCommand
+} from './cluster-interface.js'
 export type { ClusterOptionName } from './cluster-options.js'
 export {
   type ExperimentProgress,
@@ -12,8 +19,9 @@ export {
 } from './dashboard-submitted-experiment.js'
 export { type Experiment, ExperimentError, fileBytesMax, formatProblemAt, type ProbeWithBounds } from './experiment.js'
 export { readExperiment } from './experiment-file-parser.js'
+export { renderHtmlReport } from './html-report.js'
 export { formatJunitReport } from './junit.js'
 export { readProbeFlag } from './probe-parser.js'
 export { checkProbeBounds, type ExperimentCheck, type ExperimentReport, rejectedReport, reportLines } from './report.js'
 export { adaptToSharedCluster } from './reuse-dashboard-cluster.js'
-export { ExperimentRun, rejectCommands, tickMs } from './run-experiment.js'
+export { ExperimentRun, rejectCommands, rejectWorkload, tickMs } from './run-experiment.js'

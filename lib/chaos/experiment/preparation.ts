@@ -12,6 +12,7 @@ import { type ConditionResult, isHealthy, type ObjectSelection } from './expecte
 import { type ActionStep, type Experiment, flattenSteps, type Manifest } from './experiment.js'
 import type { StepExecutor } from './step-executor.js'
 import { pathInFault } from './step-parser.js'
+import type { WorkloadRunner } from './workload/workload-runner.js'
 
 export interface ExperimentContext {
   readonly host: ExperimentHost
@@ -19,6 +20,7 @@ export interface ExperimentContext {
   readonly observer: ConditionObserver
   readonly executor: StepExecutor
   readonly probers: readonly ExperimentProber[]
+  readonly workload: WorkloadRunner | undefined
 }
 
 const readyTimeoutMs = 60_000
@@ -48,6 +50,7 @@ export function* prepare(experiment: Experiment, context: ExperimentContext): Ta
     const { holds, text } = yield* observer.pollUntil(() => checkProbeResponds(prober), true, probeReadyTimeoutMs)
     if (!holds) throw new ExperimentRunError(`the probe fails before any fault is injected: ${text}`, `${prober.probe.path}.call`)
   }
+  yield* context.workload?.prepare() ?? []
 }
 
 function* checkProbeNodes(host: ExperimentHost, { probes }: Experiment): Task<void> {
@@ -66,7 +69,7 @@ function* checkTargets(host: ExperimentHost, steps: readonly ActionStep[], isPod
   for (const step of steps) {
     if (step.verb === 'drain' && !nodes.includes(step.node))
       throw new ExperimentRunError(`there is no node ${step.node}; there are ${firstNames(nodes, 5) || 'none'}`, `${step.path}.drain`)
-    if (step.verb !== 'fault' || step.fault.targets.some(target => ids.includes(target))) continue
+    if (step.verb !== 'fault' || step.targetCommands.length > 0 || step.fault.targets.some(target => ids.includes(target))) continue
     try {
       if (topologyQueryFor(step.fault).pods === isPodPass) dryRunFault(step.fault, topology)
     } catch (error) {

@@ -1,10 +1,12 @@
 // The result of an experiment, as `-o json` prints it and as text.
 
 import { warningLine } from '../../faults/index.js'
-import { formatDuration, wrapText } from '../../runtime/std/index.js'
+import { formatCount, formatDuration, wrapText } from '../../runtime/std/index.js'
 import { formatProbeReport, type ProbeReport } from '../probe/index.js'
 import type { ProbeWithBounds } from './experiment.js'
+import type { Timeline } from './timeline.js'
 import { formatBounds, isBounded, isWithin } from './value-parsers.js'
+import type { WorkloadReport } from './workload/check-history.js'
 
 export interface ExperimentReport {
   /** `error` means that there is no verdict; `errors` says why. */
@@ -18,6 +20,10 @@ export interface ExperimentReport {
   readonly tookMs: number
   readonly checks: readonly ExperimentCheck[]
   readonly probes: readonly (ProbeReport & { readonly name: string })[]
+  /** This is present if the experiment has a workload, and the run reached its final read. */
+  readonly workload?: WorkloadReport
+  /** The data for the HTML page, which `-o json` omits. */
+  readonly timeline?: Timeline
   readonly notes: readonly string[]
   /** What the run left untested, such as the part of its target that a fault did not reach. */
   readonly warnings: readonly string[]
@@ -27,7 +33,7 @@ export interface ExperimentReport {
 }
 
 export interface ExperimentCheck {
-  readonly group: 'step' | 'always' | 'eventually' | 'probe'
+  readonly group: 'step' | 'always' | 'eventually' | 'probe' | 'workload'
   readonly name: string
   readonly line: number
   readonly result: 'passed' | 'failed' | 'skipped'
@@ -69,7 +75,7 @@ export function checkProbeBounds(probe: ProbeWithBounds, line: number, probeRepo
 }
 
 const marks = { passed: 'ok', failed: 'FAILED', skipped: 'skipped' } as const
-const headings = { step: 'Steps', always: 'Always', eventually: 'In the end', probe: 'Probes' } as const
+const headings = { step: 'Steps', always: 'Always', eventually: 'In the end', probe: 'Probes', workload: 'Workload' } as const
 const markWidth = 9
 const shownTookMsMin = 200
 
@@ -82,8 +88,10 @@ export function reportLines(report: ExperimentReport, width: number): string[] {
       .map((line, index) => `  ${(index === 0 ? mark : '').padEnd(markWidth)}${line}`.trimEnd())
   const sections = Object.entries(headings).flatMap(([group, heading]) => {
     const checkLines = checks.filter(check => check.group === group).flatMap(check => indented(marks[check.result], checkText(check, file)))
-    const summaryLines =
-      group === 'probe' ? report.probes.flatMap(probe => formatProbeReport(probe.name, probe)).map(line => `  ${line}`) : []
+    const summaryLines = [
+      ...(group === 'probe' ? report.probes.flatMap(probe => formatProbeReport(probe.name, probe)) : []),
+      ...(group === 'workload' && report.workload !== undefined ? workloadLines(report.workload, width - 2) : [])
+    ].map(line => `  ${line}`)
     return checkLines.length + summaryLines.length === 0 ? [] : ['', heading, ...summaryLines, ...checkLines]
   })
   const failed = checks.filter(check => check.result === 'failed').length
@@ -93,6 +101,18 @@ export function reportLines(report: ExperimentReport, width: number): string[] {
     text => ['', wrapText(text, width)]
   )
   return [wrapText(question || file, width), ...sections, ...closing, '', `${verdict} after ${formatDuration(report.tookMs)} ${where}`]
+}
+
+function workloadLines({ check, nodes, writes, reads, failures }: WorkloadReport, width: number): string[] {
+  return [
+    `writes from ${formatCount(nodes.length, 'node')}: ${writes.acknowledged} acknowledged, ${writes.indeterminate} indeterminate`,
+    ...(check === 'register' ? [`reads: ${reads.succeeded} succeeded, ${reads.failed} failed`] : []),
+    ...failures.flatMap(({ reason, count }) =>
+      wrapText(`${count} failed: ${reason}`, width - 4)
+        .split('\n')
+        .map((line, index) => `${index === 0 ? '  ' : '    '}${line}`)
+    )
+  ]
 }
 
 function checkText({ group, name, line, result, atMs, tookMs, detail }: ExperimentCheck, file: string): string {

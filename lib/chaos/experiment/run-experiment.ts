@@ -28,6 +28,7 @@ import { type ExperimentContext, prepare } from './preparation.js'
 import { checkProbeBounds, type ExperimentCheck, type ExperimentReport } from './report.js'
 import { claimObjects, deleteObjects } from './reuse-dashboard-cluster.js'
 import { StepExecutor } from './step-executor.js'
+import { WorkloadRunner } from './workload/workload-runner.js'
 
 /** How often a host resumes a run. */
 export const tickMs = 10
@@ -46,6 +47,11 @@ const simulatorCommandMessage = 'no outside program can reach the simulator: rem
 export function rejectCommands(experiment: Experiment, reason = simulatorCommandMessage): void {
   const step = flattenSteps(experiment.steps).find(({ verb }) => verb === 'run')
   if (step !== undefined) throw new ExperimentError(formatProblemAt(experiment, `${step.path}.run`, reason))
+}
+
+/** Throws an ExperimentError if the experiment has a workload. */
+export function rejectWorkload(experiment: Experiment, reason: string): void {
+  if (experiment.workload !== undefined) throw new ExperimentError(formatProblemAt(experiment, experiment.workload.path, reason))
 }
 
 export class ExperimentRun {
@@ -69,7 +75,8 @@ export class ExperimentRun {
     const client = new ExperimentApiClient(host)
     const observer = new ConditionObserver(host, client)
     const probers = experiment.probes.map(probe => new ExperimentProber(host, probe))
-    this.#context = { host, objects: client, observer, executor: new StepExecutor(host, client, observer), probers }
+    const workload = experiment.workload && new WorkloadRunner(host, client, experiment.workload)
+    this.#context = { host, objects: client, observer, executor: new StepExecutor(host, client, observer, workload), probers, workload }
     this.#experiment = experiment
     const { steps, always, eventually, lineOf } = experiment
     const skipped = (group: ExperimentCheck['group'], all: readonly ExperimentElement[]): [ExperimentElement, ExperimentCheck][] =>
@@ -80,7 +87,8 @@ export class ExperimentRun {
     this.#checks = new Map([
       ...skipped('step', flattenSteps(steps)),
       ...skipped('always', always),
-      ...skipped('eventually', [...eventually, recoveryCheck])
+      ...skipped('eventually', [...eventually, recoveryCheck]),
+      ...skipped('workload', experiment.workload ? [experiment.workload] : [])
     ])
     this.#task = this.#run(seed)
   }
@@ -118,7 +126,14 @@ export class ExperimentRun {
     )
     const steps = flattenSteps(this.#experiment.steps)
     const warnings = [...executor.warnings, ...(this.#startedMs === undefined ? [] : probers.flatMap(prober => prober.warnings(steps)))]
+    const { workload, timeline } = this.#checkWorkload()
     const checks = [...this.checks, ...bounds]
+    warnings.push(...(workload?.warnings.map(warning => `workload: ${warning}`) ?? []))
+    // A check that failed is a verdict, even if the workload has none.
+    if (workload?.result === 'unknown')
+      (checks.some(check => check.result === 'failed') ? warnings : errors).push(
+        formatProblemAt(this.#experiment, 'workload', workload.summary)
+      )
     const isPass = errors.length === 0 && checks.every(check => check.result !== 'failed')
     if (isPass && bounds.length === 0 && !this.#hasWorkloads && !hasChecks(this.#experiment))
       (hasFaultsWithoutProbes(this.#experiment) ? errors : notes).push(nothingCheckedMessage)
@@ -138,10 +153,31 @@ export class ExperimentRun {
       tookMs: this.#elapsedMs(),
       checks,
       probes,
+      ...(workload && { workload }),
+      ...(timeline && this.#experiment.recordsTimeline === true && { timeline }),
       notes,
       warnings,
       errors
     }
+  }
+
+  /** Records the workload's check. The timeline is built here too, because it marks the operations that fail that check. */
+  #checkWorkload(): Pick<ExperimentReport, 'workload' | 'timeline'> {
+    if (this.#startedMs === undefined) return {}
+    const { executor, probers, workload: runner } = this.#context
+    const faults = executor.periods(this.#startedMs)
+    const { report, series = [] } = runner?.check(this.#startedMs, faults) ?? {}
+    const timeline = { faults, series: [...series, ...probers.map(({ samples }) => samples.series)] }
+    const element = this.#experiment.workload
+    if (element === undefined || report === undefined) return { timeline }
+    if (report.result !== 'unknown')
+      this.#checks.set(element, {
+        ...(this.#checks.get(element) as ExperimentCheck),
+        result: report.result,
+        atMs: this.#elapsedMs(),
+        detail: report.summary
+      })
+    return { workload: report, timeline }
   }
 
   *#collectErrors(task: Task<unknown>, isInterruptible = true): Task<string[]> {
@@ -173,6 +209,7 @@ export class ExperimentRun {
     yield* runConcurrently([
       ...assertions,
       ...probers.flatMap(prober => [prober.run(runState), prober.trackFaultEnds(runState)]),
+      ...(this.#context.workload ? [this.#context.workload.run(isFinished)] : []),
       this.#runStepsAndFinalChecks(healthy)
     ])
   }
@@ -194,6 +231,7 @@ export class ExperimentRun {
     const recovered = observer.pollUntil(() => this.#checkRecovery(healthy), true, withinMs)
     if (isComplete) yield* runConcurrently([...assertions, this.#recordCheck(recoveryCheck, recovered)])
     this.#isFinished = true
+    if (this.#context.workload !== undefined) this.activity = 'reading the data back'
     return true
   }
 
@@ -260,7 +298,7 @@ export class ExperimentRun {
     this.#faults ??= yield* this.#context.executor.heal()
     if (this.#startedMs !== undefined && this.#experiment.probes.some(({ call }) => call === 'api/write'))
       yield* this.#context.objects.delete(probeObject)
-    yield* deleteObjects(this.#claimed, this.#context)
+    yield* deleteObjects([...this.#claimed, ...(this.#context.workload?.context.pods.created ?? [])], this.#context)
   }
 
   #unfiredRuleNotes(): string[] {

@@ -1,15 +1,19 @@
 // Performs the single steps of an experiment, and remembers what must be undone.
 
-import type { FaultRecord, Injected } from '../../faults/index.js'
+import { type Fault, type FaultRecord, faultKindOf, formatFault, type Injected } from '../../faults/index.js'
 import type { ApiResult } from '../../kubernetes/client/index.js'
-import { formatDuration, unreachable } from '../../runtime/std/index.js'
+import { assert, formatDuration, unreachable } from '../../runtime/std/index.js'
 import { describeApiError, type ExperimentApiClient, selectAll } from './api-client.js'
 import { awaitResult, type ExperimentHost, ExperimentRunError, type PendingResult, sleep, type Task } from './cluster-interface.js'
 import type { ConditionObserver } from './condition-observer.js'
 import type { ConditionResult } from './expected-condition.js'
 import type { ActionStep, Manifest } from './experiment.js'
+import type { FaultPeriod } from './timeline.js'
+import { resolveTargetCommand } from './workload/target-command.js'
+import type { WorkloadRunner } from './workload/workload-runner.js'
 
 interface Injection {
+  readonly description: string
   readonly step: Extract<ActionStep, { verb: 'fault' }>
   readonly atMs: number // The injection time on the host's clock.
   readonly response: PendingResult<Injected>
@@ -24,6 +28,12 @@ const passed = (text = ''): ConditionResult => ({ holds: true, text })
 const toConditionResult = (response: ApiResult<unknown>): ConditionResult =>
   response.ok ? passed() : { holds: false, text: describeApiError(response.error) }
 
+function describeInjection(fault: Fault, targets: readonly string[]): string {
+  if (fault.action === 'kill' && fault.power === true) return `the power loss of ${targets[0]}`
+  if (['partition', 'kill', 'pause', 'crash', 'shutdown'].includes(fault.action)) return `the ${fault.action} of ${targets.join(' from ')}`
+  return `\`${formatFault(fault)}\``
+}
+
 export class StepExecutor {
   readonly disruptions: Disruption[] = []
   /** When the latest step that can change the cluster ended. */
@@ -31,10 +41,14 @@ export class StepExecutor {
   readonly #host: ExperimentHost
   readonly #client: ExperimentApiClient
   readonly #observer: ConditionObserver
+  readonly #workload: WorkloadRunner | undefined
+  /** The finished steps that changed the cluster without a fault, on the host's clock. */
+  readonly #changes: FaultPeriod[] = []
   readonly #cordoned = new Set<string>()
   #endedFaults: readonly FaultRecord[] = []
 
-  constructor(host: ExperimentHost, client: ExperimentApiClient, observer: ConditionObserver) {
+  constructor(host: ExperimentHost, client: ExperimentApiClient, observer: ConditionObserver, workload?: WorkloadRunner) {
+    this.#workload = workload
     this.#host = host
     this.#client = client
     this.#observer = observer
@@ -53,23 +67,42 @@ export class StepExecutor {
     return [...new Set([...all, ...addedLater])]
   }
 
+  /** Returns the faults and other disruptive steps in order, with times from `startedMs`. Call it after `heal`. */
+  periods(startedMs: number): FaultPeriod[] {
+    const ended = [...this.#endedFaults]
+    // The file can reuse an ID, so each record is matched once, starting with the newest.
+    const faults = this.injections.toReversed().flatMap(({ step, description, atMs, response }) => {
+      if (response.value === undefined || faultKindOf(step.fault).endsFaults === true) return []
+      const index = ended.findLastIndex(({ id }) => id === response.value?.id)
+      const [record] = index < 0 ? [] : ended.splice(index, 1)
+      return [
+        { description, atMs, untilMs: atMs + (record?.endedMs === undefined ? (step.fault.forMs ?? 0) : record.endedMs - record.sinceMs) }
+      ]
+    })
+    return [...faults, ...this.#changes]
+      .map(({ description, atMs, untilMs }) => ({ description, atMs: atMs - startedMs, untilMs: untilMs - startedMs }))
+      .sort((a, b) => a.atMs - b.atMs)
+  }
+
   *execute(step: ActionStep): Task<ConditionResult> {
     const disruption = { step, atMs: this.#host.nowMs(), isFinished: false }
     if (step.verb === 'drain' || step.verb === 'delete') this.disruptions.push(disruption)
     const result = yield* this.#execute(step)
     disruption.isFinished = true
-    if (!['sleep', 'wait', 'expect'].includes(step.verb)) this.lastActionMs = this.#host.nowMs()
+    if (['sleep', 'wait', 'awaitWrites', 'expect'].includes(step.verb)) return result
+    this.lastActionMs = this.#host.nowMs()
+    if (step.verb !== 'fault' && step.verb !== 'clock')
+      this.#changes.push({ description: `the step "${step.name}"`, atMs: disruption.atMs, untilMs: this.lastActionMs })
     return result
   }
 
   *#execute(step: ActionStep): Task<ConditionResult> {
     const [host, observer] = [this.#host, this.#observer]
     switch (step.verb) {
-      case 'fault': {
-        const injection = { step, atMs: host.nowMs(), response: host.inject(step.fault) }
-        this.disruptions.push(injection)
-        return passed((yield* awaitResult(injection.response, `${step.path}.fault`)).done)
-      }
+      case 'fault':
+        return yield* this.#inject(step)
+      case 'awaitWrites':
+        return yield* this.#requireWorkload().awaitWrites(step.count, step.withinMs)
       case 'sleep':
         yield* sleep(host, step.forMs)
         return passed()
@@ -93,6 +126,26 @@ export class StepExecutor {
       default:
         return unreachable(step)
     }
+  }
+
+  #requireWorkload(): WorkloadRunner {
+    assert(this.#workload !== undefined, 'the parser accepts this step only with a workload')
+    return this.#workload
+  }
+
+  *#inject(step: Injection['step']): Task<ConditionResult> {
+    const [targets, descriptions] = [[...step.fault.targets], [...step.fault.targets]]
+    for (const command of step.targetCommands) {
+      const { target, description } = yield* resolveTargetCommand(this.#requireWorkload().context, this.#client, command)
+      targets[command.index] = target
+      descriptions[command.index] = description
+    }
+    const fault = { ...step.fault, targets }
+    const name = step.name === formatFault(step.fault) ? formatFault(fault) : step.name
+    const [atMs, response] = [this.#host.nowMs(), this.#host.inject(fault)]
+    this.disruptions.push({ step: { ...step, fault, name }, description: describeInjection(fault, descriptions), atMs, response })
+    const { done } = yield* awaitResult(response, `${step.path}.fault`)
+    return passed([...step.targetCommands.map(({ index }) => `the command chose ${descriptions[index]}`), done].join('\n'))
   }
 
   *apply(manifests: readonly Manifest[]): Task<ConditionResult> {

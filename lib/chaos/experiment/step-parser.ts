@@ -1,9 +1,9 @@
 // Parses the steps and manifests of an experiment.
 
 import { FaultError, formatFault, readFault } from '../../faults/index.js'
-import { type ApiObject, type ConfigReader, isMap } from '../../kubernetes/object/index.js'
+import { type ApiObject, ConfigReader, isMap } from '../../kubernetes/object/index.js'
 import { flattenManifestLists, isManifest, readDocuments } from '../../kubernetes/yaml/index.js'
-import { formatDuration } from '../../runtime/std/index.js'
+import { formatCount, formatDuration } from '../../runtime/std/index.js'
 import {
   type ExperimentCondition,
   formatObjectSelection,
@@ -11,8 +11,17 @@ import {
   readCondition,
   readObjectName
 } from './expected-condition.js'
-import { depthMax, type ExperimentStep, type Manifest, objectsMax, type StepAction, stepsMax, withinMsDefault } from './experiment.js'
-import { readDuration, readMapList } from './value-parsers.js'
+import {
+  depthMax,
+  type ExperimentStep,
+  type Manifest,
+  objectsMax,
+  type StepAction,
+  stepsMax,
+  type TargetCommand,
+  withinMsDefault
+} from './experiment.js'
+import { readDuration, readMapList, readRequiredText } from './value-parsers.js'
 
 /** Returns the text of a file that the experiment refers to. Throws an error with the reason if it cannot be read. */
 export type FileLoader = (file: string) => string
@@ -22,10 +31,12 @@ type Verb = (typeof verbs)[number]
 
 export class StepReader {
   readonly #load: FileLoader
+  readonly #hasWorkload: boolean
   #stepCount = 0
   #objectCount = 0
 
-  constructor(load: FileLoader) {
+  constructor(load: FileLoader, hasWorkload: boolean) {
+    this.#hasWorkload = hasWorkload
     this.#load = load
   }
 
@@ -57,8 +68,10 @@ export class StepReader {
     const within = (): number => readDuration(fields, 'within') ?? withinMsDefault
     switch (verb) {
       case 'fault':
-        return readFaultAction(fields)
+        return readFaultAction(fields, this.#hasWorkload)
       case 'wait':
+        if (isMap(fields.raw(verb)) && fields.map(verb).has('writes'))
+          return { verb: 'awaitWrites', count: readWriteCount(fields.map(verb), this.#hasWorkload), withinMs: within() }
         if (isMap(fields.raw(verb))) return { verb, condition: readConditionAt(fields, verb), withinMs: within() }
         return { verb: 'sleep', forMs: readDuration(fields, verb) ?? 0 }
       case 'expect':
@@ -122,9 +135,40 @@ function validateManifests(documents: readonly unknown[]): ApiObject[] {
   return objects as ApiObject[]
 }
 
-function readFaultAction(fields: ConfigReader): StepAction | undefined {
+function readWriteCount(fields: ConfigReader, hasWorkload: boolean): number {
+  if (!hasWorkload) fields.fault('writes', 'counts the writes of a `workload`, and this experiment has none')
+  const count = fields.whole('writes', 1, { min: 1 })
+  fields.endWithChoices()
+  return count
+}
+
+/** These stand for a command's result while the rest of the fault is validated. */
+const targetPlaceholders = { pod: 'pod/POD', node: 'NODE' }
+
+function readTargetCommand(fields: ConfigReader, index: number, hasWorkload: boolean): TargetCommand {
+  const [hasPod, hasNode] = [fields.has('podFrom'), fields.has('nodeFrom')]
+  if (hasPod === hasNode) fields.fault('', 'must be a name, or have exactly one of podFrom and nodeFrom')
+  else if (!hasWorkload) fields.fault('', 'its command runs in a client pod of a `workload`, and this experiment has none')
+  fields.endWithChoices()
+  const hits = hasPod ? 'pod' : 'node'
+  const command = hasPod || hasNode ? readRequiredText(fields, `${hits}From`, 'a shell command that prints a pod') : ''
+  return { path: fields.at(`${hits}From`), index, hits, command }
+}
+
+function readFaultAction(fields: ConfigReader, hasWorkload: boolean): StepAction | undefined {
+  const raw = fields.raw('fault')
+  const targets: unknown[] = isMap(raw) && Array.isArray(raw.targets) ? [...raw.targets] : []
+  const targetCommands = targets.flatMap((target, index) =>
+    isMap(target)
+      ? [readTargetCommand(new ConfigReader(target, fields.at(`fault.targets[${index}]`), fields.faults), index, hasWorkload)]
+      : []
+  )
+  for (const { index, hits } of targetCommands) targets[index] = targetPlaceholders[hits]
   try {
-    return { verb: 'fault', fault: readFault(fields.raw('fault')) }
+    const fault = readFault(targetCommands.length === 0 ? raw : { ...(raw as object), targets })
+    if (fault.action === 'kill' && fault.power === true && targetCommands[0]?.hits === 'pod')
+      fields.fault('fault.targets[0]', 'a pod has no power of its own: use nodeFrom')
+    return { verb: 'fault', fault, targetCommands }
   } catch (error) {
     if (!(error instanceof FaultError)) throw error
     fields.fault(pathInFault(error), error.message)
@@ -157,6 +201,8 @@ function formatAction(action: StepAction): string {
   switch (action.verb) {
     case 'fault':
       return formatFault(action.fault)
+    case 'awaitWrites':
+      return `wait for ${formatCount(action.count, 'acknowledged write')}`
     case 'sleep':
       return `wait ${formatDuration(action.forMs)}`
     case 'wait':

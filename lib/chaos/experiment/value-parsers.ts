@@ -57,3 +57,10 @@ export function readMapList(fields: ConfigReader, name: string, max: number): Co
   if (list.length > max) fields.fault(name, `has ${list.length} entries; the limit is ${max}`)
   return list.slice(0, max)
 }
+
+export function readRequiredText(fields: ConfigReader, name: string, description: string): string {
+  const value = fields.raw(name)
+  if (typeof value === 'string' && value.trim() !== '') return value
+  fields.fault(name, value === undefined ? `is required: ${description}` : `must be ${description}, as a string`)
+  return ''
+}

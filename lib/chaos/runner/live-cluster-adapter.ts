@@ -70,6 +70,7 @@ function createHost(connections: readonly ApiConnection[], kubeconfig: string, o
     inject: fault => callControl('chaos', fault),
     faults: () => callControl('faults', {}),
     advanceClock: byMs => toPendingResult(advanceClock(byMs)),
+    exec: command => callControl('exec', command),
     probe: probe => callControl('probe', probe),
     ...(directory !== undefined && { run: (command: string) => startCommand(command, directory, kubeconfig) })
   }

@@ -3,7 +3,7 @@
 //
 // The page is self-contained, has no scripts, and escapes all text from the history.
 
-import { toPrintable } from '../../runtime/std/index.js'
+import { escapeHtml } from '../../runtime/std/index.js'
 import { formatTimeUs } from '../format-store-operations.js'
 import { pageStyle } from './style.js'
 import {
@@ -126,6 +126,3 @@ function listHtml({ lanes }: Timeline): string {
 
 const classOf = ({ status, isMarked }: Pick<TimelineBar, 'status' | 'isMarked'>): string =>
   `${status === 'in doubt' ? 'doubt' : status}${isMarked ? ' marked' : ''}`
-
-const entities: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' }
-const escapeHtml = (text: string): string => toPrintable(text).replace(/[&<>"']/g, character => entities[character] as string)

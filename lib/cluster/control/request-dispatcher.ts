@@ -1,5 +1,6 @@
 // Dispatches the requests that arrive on a cluster's control socket.
 
+import type { ContainerCommand } from '../../chaos/experiment/index.js'
 import type { Probe } from '../../chaos/probe/index.js'
 import type { TopologyQuery } from '../../faults/index.js'
 import type { ControlRequest } from '../../io/control/node/index.js'
@@ -87,6 +88,8 @@ export async function handleControlRequest(cluster: ControlledCluster, { method,
       return cluster.history.open(params as RequestFilter)
     case 'probe':
       return (await import('./availability-probe-relay.js')).probeService(cluster, params as Probe)
+    case 'exec':
+      return (await import('./container-exec.js')).execInContainer(cluster, params as ContainerCommand)
     case 'emptyWrite': // The `--wait` of earlier releases calls this, and ignores the response.
     case 'firstWrite':
       return (await import('./write-recovery-time.js')).firstWriteAfter(cluster, params as { readonly id?: string })

@@ -10,3 +10,8 @@ export const toPrintable = (text: string): string =>
 
 /** Makes text printable on a single line. Use it in lists and tables, where a second line would look like another entry. */
 export const toPrintableLine = (text: string): string => toPrintable(text.trim().replace(/\s+/g, ' '))
+
+const entities: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' }
+
+/** Escapes text for an HTML element or a quoted attribute. */
+export const escapeHtml = (text: string): string => toPrintable(text).replace(/[&<>"']/g, character => entities[character] as string)

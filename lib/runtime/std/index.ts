@@ -7,7 +7,7 @@ export { decodePackedValue, isPacked, packThresholdBytes, packValue, unpackedLen
 export { crc32c } from './crc32c.js'
 export { type DerValue, derTags, readDer } from './der.js'
 export { formatDuration, parseDuration } from './duration.js'
-export { toPrintable, toPrintableLine } from './escape-control-characters.js'
+export { escapeHtml, toPrintable, toPrintableLine } from './escape-control-characters.js'
 export { matchesGlob } from './glob.js'
 export { goDurationMs, parseGoDuration } from './go-duration.js'
 export { Heap, type HeapMember } from './heap.js'

@@ -1,0 +1,66 @@
+// What happened when during an experiment: its faults, and the calls of its probes and workload. Times are measured from the first step.
+
+export interface Timeline {
+  readonly faults: readonly FaultPeriod[]
+  readonly series: readonly TimelineSeries[]
+}
+
+/** A fault, or another step that can disrupt the application, such as a drain. */
+export interface FaultPeriod {
+  /** A noun phrase, such as `the partition of redis-0`. */
+  readonly description: string
+  readonly atMs: number
+  readonly untilMs: number
+}
+
+export interface TimelineSeries {
+  readonly name: string
+  readonly samples: readonly Sample[]
+}
+
+export interface Sample {
+  readonly atMs: number
+  readonly tookMs: number
+  readonly outcome: 'succeeded' | 'failed' | 'lost' | 'nonlinearizable'
+  readonly detail: string
+  /** The number of calls that this sample stands for. It describes the slowest of them. */
+  readonly count: number
+}
+
+const samplesMax = 1_500
+
+export const formatSeconds = (ms: number): string => `${(ms / 1000).toFixed(1)}s`
+
+/** Keeps a bounded number of samples. It merges neighbours only if they have the same outcome, so no failure disappears. */
+export class SampleRecorder {
+  readonly #name: string
+  readonly #samples = new Map<string, Sample>()
+  #bucketMs = 1
+
+  constructor(name: string) {
+    this.#name = name
+  }
+
+  get series(): TimelineSeries {
+    return { name: this.#name, samples: [...this.#samples.values()] }
+  }
+
+  add(call: Omit<Sample, 'count'>): void {
+    this.#merge({ ...call, count: 1 })
+    while (this.#samples.size > samplesMax) {
+      const { samples } = this.series
+      this.#samples.clear()
+      this.#bucketMs *= 2
+      for (const sample of samples) this.#merge(sample)
+    }
+  }
+
+  #merge(sample: Sample): void {
+    const key = `${sample.outcome} ${Math.floor(sample.atMs / this.#bucketMs)}`
+    const other = this.#samples.get(key)
+    this.#samples.set(
+      key,
+      other === undefined ? sample : { ...(other.tookMs > sample.tookMs ? other : sample), count: other.count + sample.count }
+    )
+  }
+}

@@ -1,0 +1,126 @@
+// The pods in which a workload's commands run.
+//
+// They belong to a DaemonSet that tolerates every taint, so a drain skips them, and they stay on a node that is partitioned or dead.
+
+import { healthOf } from '../../../kubernetes/health/index.js'
+import type { ApiObject } from '../../../kubernetes/object/index.js'
+import { formatDuration } from '../../../runtime/std/index.js'
+import { describeApiError, type ExperimentApiClient, selectAll } from '../api-client.js'
+import { awaitResult, type ExperimentHost, ExperimentRunError, sleep, type Task } from '../cluster-interface.js'
+import type { DataWorkload, Manifest } from '../experiment.js'
+import { type CommandOutput, excerptOf } from './command-output.js'
+import { clientsMax } from './workload-parser.js'
+
+export const workloadClientLabel = 'kabuki.dev/workload-client'
+const container = 'client'
+const listEveryMs = 500
+const startTimeoutMsMin = 60_000
+/** The shell also collects the orphans of commands that were killed. */
+const idleScript = 'trap exit TERM; while :; do sleep 3600 & wait $! || exit; done'
+
+export class ClientPods {
+  /** The nodes that have a client pod. */
+  nodes: readonly string[] = []
+  /** The objects to delete at the end of the run. */
+  readonly created: Manifest[] = []
+  readonly #host: ExperimentHost
+  readonly #api: ExperimentApiClient
+  readonly #workload: DataWorkload
+  readonly #podsByNode = new Map<string, string>()
+  #runId = ''
+  #isStale = false
+
+  constructor(host: ExperimentHost, api: ExperimentApiClient, workload: DataWorkload) {
+    this.#host = host
+    this.#api = api
+    this.#workload = workload
+  }
+
+  /** Starts the pods and waits until they run. Returns a number that differs from that of earlier runs in this cluster. */
+  *start(): Task<number> {
+    const { path, clients = clientsMax, withinMs } = this.#workload
+    const { machines } = yield* awaitResult(this.#host.topology({ pods: false }))
+    this.nodes = machines.flatMap(({ isNode, name }) => (isNode ? [name] : [])).slice(0, clients)
+    if (this.nodes.length === 0) throw new ExperimentRunError('the clients need a built-in node, and the cluster has none', path)
+    const list = yield* this.#api.list(selectAll('daemonsets'))
+    if (!list.ok) throw new ExperimentRunError(describeApiError(list.error), path)
+    this.#runId = list.value.revision
+    const object = this.#daemonSet()
+    this.created.push({ path, object })
+    const applied = yield* this.#api.apply(object, path)
+    if (!applied.ok) throw new ExperimentRunError(describeApiError(applied.error), path)
+    const timeoutMs = Math.max(withinMs, startTimeoutMsMin)
+    for (const deadlineMs = this.#host.nowMs() + timeoutMs; ; yield* sleep(this.#host, listEveryMs)) {
+      const problem = yield* this.#listPods()
+      if (this.#podsByNode.size === this.nodes.length) return Number(this.#runId)
+      if (this.#host.nowMs() >= deadlineMs)
+        throw new ExperimentRunError(
+          `the clients, which need \`sh\` and \`sleep\`, did not start within ${formatDuration(timeoutMs)}: ${problem}`,
+          `${path}.image`
+        )
+    }
+  }
+
+  /** Finds the replacements of pods that were deleted, until `isFinished`. */
+  *trackReplacements(isFinished: () => boolean): Task<boolean> {
+    for (; !isFinished(); yield* sleep(this.#host, listEveryMs)) if (this.#isStale) yield* this.#listPods()
+    return true
+  }
+
+  /** Returns the nodes in turn as `index` grows. */
+  nodeAt(index: number): string {
+    return this.nodes[index % this.nodes.length] as string
+  }
+
+  /** Runs a shell command in the pod on that node. At the timeout, its process group is killed. */
+  *exec(node: string, script: string, timeoutMs = this.#workload.timeoutMs): Task<CommandOutput> {
+    const { namespace, path } = this.#workload
+    const pod = this.#podsByNode.get(node) ?? ''
+    const pending = this.#host.exec?.({ node, namespace, pod, container, argv: ['sh', '-c', script], timeoutMs })
+    if (pending === undefined) throw new ExperimentRunError('this cluster cannot run commands in pods', path)
+    const result = yield* awaitResult(pending, path)
+    if ('error' in result) {
+      this.#isStale = true
+      return { stdout: '', stderr: '', failure: `the client on ${node} is unavailable: ${excerptOf(result.error)}` }
+    }
+    const { code, stdout, stderr } = result
+    if (result.timedOut) return { stdout, stderr, failure: `it reached its \`timeout\` of ${formatDuration(timeoutMs)}` }
+    if (result.isTruncated) return { stdout, stderr, failure: 'its output exceeds 1 MiB: print only the values' }
+    const reason = excerptOf(stderr) || excerptOf(stdout)
+    return { stdout, stderr, code, failure: code === 0 ? '' : `it exited with ${code}${reason && `: ${reason}`}` }
+  }
+
+  /** Records the running pods, and returns the likely reason if one is missing. */
+  *#listPods(): Task<string> {
+    this.#isStale = false
+    const { namespace } = this.#workload
+    const list = yield* this.#api.list({ ...selectAll('pods'), namespace, selector: `${workloadClientLabel}=${this.#runId}` })
+    if (!list.ok) return describeApiError(list.error)
+    let problem = `a pod was not created: check the quota and admission policies of the namespace ${namespace}`
+    for (const pod of list.value.items) {
+      if (pod.status?.containerStatuses?.[0]?.state?.running === undefined) problem = healthOf(pod).text
+      else this.#podsByNode.set(pod.spec.nodeName, pod.metadata.name)
+    }
+    return problem
+  }
+
+  #daemonSet(): ApiObject {
+    const { image, env, namespace, labels } = this.#workload
+    const matchLabels = { [workloadClientLabel]: this.#runId }
+    const nodeSelectorTerms = this.nodes.map(node => ({ matchFields: [{ key: 'metadata.name', operator: 'In', values: [node] }] }))
+    const spec = {
+      affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
+      tolerations: [{ operator: 'Exists' }],
+      terminationGracePeriodSeconds: 1,
+      enableServiceLinks: false, // Client programs mistake variables such as REDIS_PORT for their own settings.
+      containers: [{ name: container, image, imagePullPolicy: 'IfNotPresent', command: ['sh', '-c', idleScript], env }]
+    }
+    const daemonSet = {
+      apiVersion: 'apps/v1',
+      kind: 'DaemonSet',
+      metadata: { name: `kabuki-client-${this.#runId}`, namespace, labels: matchLabels },
+      spec: { selector: { matchLabels }, template: { metadata: { labels: { ...labels, ...matchLabels } }, spec } }
+    }
+    return daemonSet
+  }
+}

@@ -1,0 +1,28 @@
+// Tests the HTML page of experiment runs, and the samples that it plots.
+
+import t from 'tap'
+import { rejectedReport, renderHtmlReport } from '../../../lib/chaos/experiment/index.js'
+import { SampleRecorder } from '../../../lib/chaos/experiment/timeline.js'
+
+function render(text: string, calls: number): string {
+  const recorder = new SampleRecorder(text)
+  for (let index = 0; index < calls; index++)
+    recorder.add({ atMs: index * 20, tookMs: index % 90, outcome: index === 1 ? 'lost' : 'succeeded', detail: text })
+  const run = {
+    ...rejectedReport({ file: text, host: 'threads', seed: 1 }, text),
+    checks: [{ group: 'step', name: text, line: 1, result: 'failed', atMs: 0, tookMs: 0, detail: text }] as const,
+    timeline: { faults: [{ description: text, atMs: 0, untilMs: 10 }], series: [recorder.series] }
+  }
+  return renderHtmlReport({ title: `All ${text}`, summary: text, runs: [run, run] })
+}
+
+t.test('command output and names stay text', async t => {
+  const tagsOf = (page: string) => page.match(/<[^>]*>/g)
+  t.strictSame(tagsOf(render('"></title></pre><i>', 3)), tagsOf(render('plain', 3)))
+})
+
+t.test('the page of a long run is bounded, counts every call, and shows a single lost write', async t => {
+  const page = render('db', 50_000)
+  t.ok(page.length < 600_000)
+  t.match(page, /49999 succeeded.* 1 acknowledged, but lost/)
+})

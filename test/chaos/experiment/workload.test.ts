@@ -1,0 +1,225 @@
+// Runs workloads in virtual time against scripted databases, whose clients misbehave as real ones do.
+
+import t from 'tap'
+import { readExperiment, readSubmittedExperiment } from '../../../lib/chaos/experiment/index.js'
+import { checkHistory } from '../../../lib/chaos/experiment/workload/check-history.js'
+import { emptyFinalRead } from '../../../lib/chaos/experiment/workload/final-read.js'
+import { findNamedPods } from '../../../lib/chaos/experiment/workload/target-command.js'
+import { WorkloadRunner } from '../../../lib/chaos/experiment/workload/workload-runner.js'
+import { resolvedFlow } from '../../../lib/kubernetes/kubelet/container-runtime-interface.js'
+
+const nodes = ['worker-1', 'worker-2', 'worker-3']
+const fault = { description: 'the partition of db-0', atMs: 8_000, untilMs: 10_000 }
+const endMs = 12_000
+const fileOf = (fields = {}, step: object = { wait: '1s' }) =>
+  JSON.stringify({ workload: { image: 'db', check: 'set', write: 'put', read: 'get', ...fields }, steps: [step] })
+const parse = text => readExperiment('x.yaml', text, () => '')
+
+interface Call {
+  readonly stored: string[]
+  readonly value: string
+  readonly node: string
+  readonly atMs: number
+  readonly isInFault: boolean
+  readonly isFinal: boolean
+}
+
+/** Returns the command's output or result, or false to behave correctly. */
+type Script = (call: Call) => string | object | false
+const store = ({ stored, value }: Call, result: string | object) => stored.push(value) > 0 && result
+
+function run({ write, read, stored = [] }: { write?: Script; read?: Script; stored?: string[] }, fields = {}) {
+  const { workload } = parse(fileOf(fields))
+  let [nowMs, startedMs] = [0, Number.POSITIVE_INFINITY]
+  const exec = ({ node, argv }) => {
+    const [value, atMs] = [/VALUE=(\d+)/.exec(argv[2])?.[1], ++nowMs - startedMs]
+    const call = { stored, value, node, atMs, isInFault: atMs >= fault.atMs && atMs <= fault.untilMs, isFinal: atMs >= endMs }
+    let result = (value ? write : read)?.(call) ?? false
+    if (result === false) result = value ? store(call, 'OK\n') : stored.slice(workload.check === 'set' ? 0 : -1).join('\n')
+    return { done: true, value: { code: 0, stdout: '', stderr: '', ...(typeof result === 'string' ? { stdout: result } : result) } }
+  }
+  const topology = () => ({ done: true, value: { machines: nodes.map(name => ({ name, isNode: true })) } })
+  const items = nodes.map(name => ({
+    metadata: { name },
+    spec: { nodeName: name },
+    status: { containerStatuses: [{ state: { running: {} } }] }
+  }))
+  const respond = () => resolvedFlow({ ok: true, value: { items, revision: '7' } })
+  const runner = new WorkloadRunner({ nowMs: () => nowMs, exec, topology } as never, { list: respond, apply: respond } as never, workload)
+  for (const _ of runner.prepare()) nowMs += 50
+  startedMs = nowMs
+  for (const _ of runner.run(() => nowMs >= startedMs + endMs)) nowMs += 50
+  return runner.check(startedMs, [fault]).report
+}
+
+function outcome(...args: Parameters<typeof run>): string {
+  try {
+    const { result, summary, warnings } = run(...args)
+    return [`${result}: ${summary}`, ...warnings].join('\n')
+  } catch (error) {
+    return `${error.path}: ${error.message}`
+  }
+}
+
+const losesWrites: Script = ({ isInFault }) => isInFault && 'OK'
+const lost = /^failed: \d+ of \d+ acknowledged writes were lost, all during the partition of db-0$/
+const passed = /^passed: .*$/
+
+t.test('a set finds lost writes in any output format, and only if they are lost', async t => {
+  const formats: Record<string, Script> = {
+    lines: () => false,
+    table: ({ stored }) => ` value\r\n-----\r\n${stored.map(value => `| ${value} |\r\n`).join('')}(${stored.length} rows)\r\n`,
+    json: ({ stored }) => JSON.stringify({ count: stored.length, stored }),
+    logs: ({ stored, atMs }) => ({ stdout: `12:00:01.100799999 session 0x${atMs > 0}\n[${stored.join(', ')}]`, stderr: '42\n' }),
+    colours: ({ stored }) => stored.map((value, index) => `${index}) \u001b[32m"${value}"\u001b[0m`).join('\n'),
+    decimals: ({ stored }) => stored.map(value => `${value}.00`).join('\n'),
+    unseparated: ({ stored }) => stored.join('')
+  }
+  for (const [name, read] of Object.entries(formats)) {
+    t.match(outcome({ read }), passed, name)
+    t.match(outcome({ read, write: losesWrites }), lost, name)
+  }
+})
+
+t.test('a write that fails, times out or prints an error may or may not have happened', async t => {
+  for (const result of [{ code: 1 }, { timedOut: true }, { error: 'down' }, 'READONLY replica', '', { stdout: 'OK', stderr: 'refused' }])
+    for (const check of ['set', 'register']) {
+      t.match(outcome({ write: call => call.isInFault && result }, { check }), /^passed/)
+      t.match(outcome({ write: call => call.isInFault && store(call, result) }, { check }), /^passed/)
+    }
+  t.match(outcome({ write: call => call.isInFault && 'READONLY' }), /counted as failed .* "READONLY"/)
+})
+
+t.test('values that no client wrote fail a set, but duplicates and the data of an earlier run do not', async t => {
+  t.match(outcome({ read: ({ stored, isFinal }) => isFinal && [...stored, 42].join('\n') }), /^failed: .* no client wrote: 42$/)
+  t.match(outcome({ write: call => call.isInFault && store(call, 'OK') && store(call, 'OK') }), /^passed.*\n.*more than once/)
+  const stored = ['42']
+  t.match(outcome({ stored }), passed)
+  t.match(outcome({ stored, write: losesWrites }), lost)
+})
+
+t.test('the final read waits for a replica that is stale, loading or catching up', async t => {
+  const reads: Script[] = [
+    ({ stored }) => stored.slice(0, 20).join('\n'),
+    () => 'LOADING',
+    () => '',
+    ({ stored, atMs }) => stored.slice(-Math.floor(atMs / 1000)).join('\n')
+  ]
+  for (const read of reads) t.match(outcome({ read: call => call.isFinal && call.atMs < 50_000 && read(call) }), passed)
+})
+
+t.test('a final read that cannot be trusted gives no verdict', async t => {
+  const reads: [Script, RegExp][] = [
+    [() => ({ code: 1, stderr: 'refused\n\tIs it running?' }), /exited with 1: refused$/],
+    [() => '', /lacks the newest values/],
+    [({ stored }) => stored.slice(0, 100).join('\n'), /lacks the newest values/],
+    [({ stored }) => ({ stdout: stored.slice(9).join('\n'), isTruncated: true }), /exceeds 1 MiB/],
+    [({ stored, node }) => node === 'worker-2' && stored.slice(9).join('\n'), /replicas may disagree/]
+  ]
+  for (const [read, summary] of reads) t.match(run({ read: call => call.isFinal && read(call) }), { result: 'unknown', summary })
+})
+
+t.test('too few writes, or none near the fault, give no verdict', async t => {
+  t.match(outcome({}, { every: '10s' }), /^unknown: only 4 of 4 writes succeeded/)
+  t.match(outcome({ write: ({ atMs }) => atMs > 2_000 && atMs < 11_000 && { code: 1 } }), /^unknown: no write was acknowledged during/)
+})
+
+t.test('commands that cannot show a loss are rejected before the first step', async t => {
+  t.match(outcome({ write: () => '', read: () => '' }), /^workload.read: .* instead of that value/)
+  t.match(outcome({ write: ({ node }) => node === 'worker-3' && { code: 127 } }), /^workload.write: .* must have this program/)
+  t.match(outcome({ read: ({ stored }) => stored.at(-1) ?? '' }), /omits earlier values/)
+  t.match(outcome({ read: ({ stored }) => [...stored, stored.length].join('\n') }), /print only the values/)
+  t.match(outcome({ read: ({ stored }) => stored.join('\n') }, { check: 'register' }), /several values/)
+})
+
+t.test('reads that consume a queue are combined', async t => {
+  const read: Script = ({ stored }) => stored.splice(0, 50).join('\n')
+  t.match(outcome({ read }), /`consumes: true`/)
+  t.match(outcome({ read }, { consumes: true }), passed)
+  t.match(outcome({ read, write: losesWrites }, { consumes: true }), lost)
+  const interrupted: Script = call => (call.stored.length > 100 ? read(call) && { timedOut: true } : read(call))
+  t.match(outcome({ read: interrupted }, { consumes: true }), /^unknown: a failed read may have consumed/)
+})
+
+t.test('a register fails for stale, empty and invented reads, but not for errors', async t => {
+  const during = (read: Script, fields = {}) => outcome({ read: call => call.isInFault && read(call) }, { check: 'register', ...fields })
+  t.match(
+    during(({ stored }) => stored[5]),
+    /^failed: at 8.\ds, during the partition of db-0, .* read 100700006, although the newer value/
+  )
+  t.match(
+    during(() => '(nil)'),
+    /^failed: .* read nothing/
+  )
+  t.match(
+    during(() => '42'),
+    /^failed: .* read 42, which no client wrote/
+  )
+  for (const error of ['LOADING', { stderr: 'refused' }, { code: 1 }])
+    t.match(
+      during(() => error),
+      /^passed/
+    )
+  t.match(
+    during(() => '', { read: 'get 2>/dev/null | tail -1' }),
+    /^unknown: .* hides errors/
+  )
+  t.match(outcome({ read: ({ isFinal }) => isFinal && { code: 1 } }, { check: 'register' }), /^unknown: the final read/)
+})
+
+t.test('a register is read before it is overwritten after an outage', async t => {
+  const crash: Script = ({ atMs, stored }) => atMs > 2_000 && atMs < 10_000 && stored.splice(5) && { code: 1 }
+  for (let everyMs = 100; everyMs <= 300; everyMs += 20)
+    t.match(outcome({ read: crash, write: crash }, { check: 'register', clients: 1, every: `${everyMs}ms` }), /^failed/)
+})
+
+t.test('an exhausted checker gives no verdict', async t => {
+  const history = [{ kind: 'write', node: 'a', invokedMs: 0, returnedMs: 1, value: '1', failure: '', hasUnusualOutput: false }] as const
+  const { workload } = parse(fileOf({ check: 'register' }))
+  t.match(checkHistory({ workload, history, finalRead: emptyFinalRead, faults: [], stepsMax: 0 }).report, {
+    result: 'unknown',
+    summary: /gave up/
+  })
+})
+
+t.test('the report stays small however many writes are lost', async t => {
+  const report = run({ write: losesWrites }, { clients: 20, every: '20ms' })
+  t.strictSame([report.writes.lost > 500, report.anomalies.length], [true, 100])
+})
+
+t.test('a command names a pod by its name, address or DNS name', async t => {
+  const pod = (name, namespace, podIP) => ({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name, namespace },
+    spec: {},
+    status: { phase: 'Running', podIP }
+  })
+  const pods = [pod('db-1', 'default', '10.0.0.1'), pod('db-10', 'default', '10.0.0.10'), pod('db-1', 'shop', '10.0.0.2')]
+  const find = text => findNamedPods(text, pods, 'default').map(found => pods.indexOf(found as never))
+  for (const text of [
+    'db-1\r\n',
+    'pod/db-1',
+    '10.0.0.1\n6379',
+    'http://db-1.db:2379, true',
+    'app@db-1.db.default.svc.',
+    '10-0-0-1.default.pod'
+  ])
+    t.strictSame(find(text), [0], text)
+  t.strictSame(['db-1.db.shop.svc', 'db-1 db-10', 'db'].map(find), [[2], [0, 1], []])
+})
+
+t.test('an invalid workload is rejected with its path', async t => {
+  const kill = target => ({ fault: { action: 'kill', power: true, targets: [target] } })
+  const cases = [
+    [fileOf({ read: undefined }), 'workload.read: is required'],
+    [fileOf({ check: 'queue' }), 'workload.check: must be set or register'],
+    [fileOf({ check: 'register', consumes: true }), 'workload.consumes: is not known'],
+    [fileOf({}, kill({ podFrom: 'a' })), 'use nodeFrom'],
+    [fileOf({}, kill({ run: 'a' })), 'exactly one of podFrom and nodeFrom'],
+    [JSON.stringify({ steps: [kill({ nodeFrom: 'a' })] }), 'this experiment has none'],
+    ['steps: [{ wait: { writes: 1 } }]', 'this experiment has none']
+  ]
+  for (const [text, message] of cases) t.throws(() => parse(text), { message })
+  t.throws(() => readSubmittedExperiment({ text: fileOf() }), { message: 'workload: the dashboard cannot run its clients' })
+})
