@@ -32,6 +32,7 @@ export const parts: readonly Part[] = [
     files: /^(containers\/|e2e\/(containers|real-pod|allowed-ports|linux-namespaces|user-images|cluster-run))/,
     concurrency: 2
   },
+  { name: 'databases', files: /^e2e\/database-examples/, concurrency: 1 },
   { name: 'machines', files: /^e2e\/(advertised|node-join|lab|upstream-components|ha-control-plane)/, concurrency: 2 },
   { name: 'real-nodes', files: /^e2e\/real-nodes/, concurrency: 1 },
   { name: 'store', files: /^(store\/|e2e\/(etcd|external-etcd|store|watch-failover))/, concurrency: 2 },

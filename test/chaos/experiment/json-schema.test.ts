@@ -20,9 +20,10 @@ function problemsOf(text) {
 }
 
 t.test('every example is valid', async t => {
-  const examples = readdirSync('examples/chaos').filter(name => name.endsWith('.yaml'))
-  for (const file of [...examples.map(name => `chaos/${name}`), 'etcd/partition-leader.yaml'])
-    t.ok(isValid(readFileSync(`examples/${file}`, 'utf8')), file)
+  const examples = ['chaos', 'databases']
+    .flatMap(folder => readdirSync(`examples/${folder}`).map(name => `${folder}/${name}`))
+    .filter(name => name.endsWith('.yaml'))
+  for (const file of [...examples, 'etcd/partition-leader.yaml']) t.ok(isValid(readFileSync(`examples/${file}`, 'utf8')), file)
 })
 
 t.test('the schema and the parser agree on valid files and common mistakes', async t => {
@@ -54,6 +55,7 @@ t.test('the schema has exactly the fields that the parser suggests for an unknow
   }
   const check = ({ properties }, ...texts) => t.strictSame(Object.keys(properties).sort(), suggested(texts))
   check(schema, 'x: 1')
+  check(schema.properties.workload, 'workload: {x: 1}')
   check(schema.properties.probes.items, 'probes: [{call: service/a, x: 1}]', 'probes: [{call: pod/a, x: 1}]')
   check(schema.properties.eventually.items, 'eventually: [{x: 1}]')
   const steps = schema.definitions.step.anyOf

@@ -1,0 +1,17 @@
+# This experiment fails. Redis leaves its log in the page cache, which a power loss erases.
+# Run `sh image.sh | npx kabuki image load` once, and then `npx kabuki chaos run redis-appendfsync-no.yaml`.
+question: Does Redis with appendfsync no keep acknowledged writes at a power loss?
+cluster: { runtime: runc, nodes: 2, stores: 1 }
+manifests:
+  - { apiVersion: v1, kind: ConfigMap, metadata: { name: redis }, data: { APPENDFSYNC: "no" } }
+  - manifests/redis.yaml
+workload:
+  image: example/databases:1
+  check: set
+  write: redis-cli -e -h redis sadd values $VALUE
+  read: redis-cli -e -h redis smembers values
+  every: 500ms
+steps:
+  - wait: { writes: 20 }
+  - fault: { action: kill, power: true, targets: [{ nodeFrom: echo redis-0 }] }
+  - wait: { writes: 10 }

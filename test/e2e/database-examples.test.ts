@@ -1,0 +1,46 @@
+// Runs the experiments in examples/databases against Debian's etcd, PostgreSQL and Redis.
+
+import { execSync } from 'node:child_process'
+import * as fs from 'node:fs'
+import { tmpdir } from 'node:os'
+import t from 'tap'
+import { skipUnlessLong } from '../long.js'
+import { command, runNode } from './cli-cluster-harness.js'
+import { containerSkipReason } from './containers/host-requirements.js'
+
+const folder = 'examples/databases'
+/** What each experiment must find. The safe ones find nothing. */
+const findings = {
+  'etcd-linearizable-reads.yaml': undefined,
+  'etcd-partition.yaml': undefined,
+  'etcd-serializable-reads.yaml': /the partition of etcd-\d.* read \d+/,
+  'postgres-async-commit.yaml': /lost, .* the power loss of postgres-0/,
+  'postgres-defaults.yaml': undefined,
+  'redis-appendfsync-always.yaml': undefined,
+  'redis-appendfsync-no.yaml': /lost, .* the power loss of redis-0/,
+  'redis-sentinel-partition.yaml': /lost, .*during the partition of redis-\d/
+}
+
+t.test(
+  'the unsafe databases fail their check, and their safe twins pass',
+  { skip: skipUnlessLong || containerSkipReason(), timeout: 900_000 },
+  async t => {
+    t.strictSame(
+      fs.readdirSync(folder).filter(name => name.endsWith('.yaml')),
+      Object.keys(findings)
+    )
+    const env = { XDG_CACHE_HOME: fs.mkdtempSync(`${tmpdir()}/kabuki-databases-`) }
+    t.teardown(() => fs.rmSync(env.XDG_CACHE_HOME, { recursive: true, force: true }))
+    execSync(`sh ${folder}/image.sh | '${process.execPath}' '${command}' image load`, { env: { ...process.env, ...env }, stdio: 'pipe' })
+    for (const [file, finding] of Object.entries(findings)) {
+      const skip = !/^etcd|sentinel/.test(file) && !fs.existsSync('/dev/fuse') && 'faulty volumes need /dev/fuse'
+      await t.test(file, { skip, timeout: 180_000 }, async t => {
+        const { code, stdout } = await runNode([command, 'chaos', 'run', `${folder}/${file}`, '-o', 'json'], env)
+        const { workload, errors } = JSON.parse(stdout)
+        t.strictSame([code, errors], [finding ? 1 : 0, []])
+        t.match(workload, finding ? { result: 'failed', summary: finding } : { result: 'passed' })
+        if (!finding) t.ok(workload.failures.length > 0, 'the clients noticed the fault')
+      })
+    }
+  }
+)
