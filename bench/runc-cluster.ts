@@ -9,18 +9,15 @@ import { ClusterProcess, kabukiCommand } from './cluster-process.js'
 
 export async function withRuncCluster<R>(
   options: readonly string[],
-  use: (cluster: ClusterProcess, registry: Registry) => Promise<R>
+  use: (cluster: ClusterProcess, registry: Registry, env: NodeJS.ProcessEnv) => Promise<R>
 ): Promise<R> {
   const PATH = [process.env.PATH, findProgramFolder('runc', 'runc', 'usr/sbin')].join(path.delimiter)
   const registry = await startRegistry(['busybox', 'nginx'])
   const cache = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-cache-'))
+  const env = { ...process.env, PATH, XDG_CACHE_HOME: cache }
   try {
-    const cluster = await ClusterProcess.startWithCommand(kabukiCommand, ['--runtime', 'runc', ...options], {
-      ...process.env,
-      PATH,
-      XDG_CACHE_HOME: cache
-    })
-    return await use(cluster, registry).finally(() => cluster.stop())
+    const cluster = await ClusterProcess.startWithCommand(kabukiCommand, ['--runtime', 'runc', ...options], env)
+    return await use(cluster, registry, env).finally(() => cluster.stop())
   } finally {
     await registry.stop()
     fs.rmSync(cache, { recursive: true, force: true })

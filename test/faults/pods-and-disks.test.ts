@@ -1,7 +1,7 @@
 // Tests the effects of pod and disk faults, and when they are rejected.
 
 import t from 'tap'
-import type { ComponentInfo, PodInfo } from '../../lib/faults/index.js'
+import { type ComponentInfo, type PodInfo, volumeConditionOf } from '../../lib/faults/index.js'
 import { RecordingHost, topology } from './fake-cluster.js'
 
 function withPod(change: Partial<PodInfo>): RecordingHost {
@@ -114,4 +114,18 @@ t.test('resuming a pod warns if its kubelet stays paused', async t => {
   }
   t.match(warningsOf({ action: 'resume', targets: ['pod/web-0'] }), [/web-0 cannot continue.*resume worker-1/])
   t.equal(warningsOf({ action: 'heal', all: true }), undefined)
+})
+
+t.test('disk faults combine on the faulty volumes of a pod, and are rejected for a pod without one', async t => {
+  const host = new RecordingHost()
+  const pods = topology.pods.filter(({ name }) => name === 'web-0')
+  host.currentTopology = { ...topology, faultyVolumes: [{ machine: 'worker-1', pods, detectsSync: false }] }
+  t.throws(() => host.inject({ action: 'fill-disk', targets: ['pod/web-1'] }), /has mounted no faulty volume/)
+  t.throws(() => host.inject({ action: 'fill-disk', targets: ['worker-1'] }), /or name pod\/web-0/)
+  t.match(host.inject({ action: 'slow-disk', targets: ['pod/app=web'] }), { warnings: [/no faulty volume: pod\/default\/web-1/] })
+  for (const action of ['slow-disk', 'fill-disk']) host.inject({ action, targets: ['pod/web-0'] })
+  t.strictSame(volumeConditionOf(host.conditions.volumes, topology.pods), { delayMs: 200, isFull: true })
+  host.inject({ action: 'heal', targets: ['pod/web-0'] })
+  t.strictSame(volumeConditionOf(host.conditions.volumes, pods), {})
+  t.match(host.inject({ action: 'kill', targets: ['worker-1'], power: true }), { warnings: [/only claims/, /syncfs .* install perl/] })
 })

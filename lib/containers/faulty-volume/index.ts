@@ -3,4 +3,4 @@
 
 export * from './protocol.js'
 export { VolumeSpace } from './space.js'
-export { pageBytes, type Rollback, UnsyncedData } from './unsynced-data.js'
+export { pageBytes, type Rollback, UnsyncedData, writebackMs } from './unsynced-data.js'

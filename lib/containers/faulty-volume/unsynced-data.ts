@@ -7,7 +7,7 @@
 // - A truncated file is durable at the next commit of the journal: after 5 s, any sync, or any change of a name.
 
 export const pageBytes = 4096
-const writebackMs = 30_000 // The default of vm.dirty_expire_centisecs.
+export const writebackMs = 30_000 // The default of vm.dirty_expire_centisecs.
 const journalCommitMs = 5_000 // The default of ext4's `commit` option.
 const savedPagesMax = (64 << 20) / pageBytes
 

@@ -31,6 +31,10 @@ export class FaultyDisk {
     this.#syncsToHost = syncsToHost
   }
 
+  get mayHaveMappedWrites(): boolean {
+    return this.#files.mappableCount > 0
+  }
+
   setCondition(condition: DiskCondition): void {
     this.#condition = condition
     this.#space.isFilled = condition.isFull === true

@@ -20,7 +20,7 @@ import {
 } from './fuse-messages.js'
 import { type Entry, type Inode, InodeTable } from './inode-table.js'
 
-const { S_IFDIR, S_IFLNK, O_DIRECT } = fs.constants
+const { S_IFDIR, S_IFLNK, O_DIRECT, O_RDWR } = fs.constants
 const changes = { mode: 1, uid: 2, gid: 4, size: 8, atime: 16, mtime: 32 } as const
 const listingsMax = 4096
 
@@ -33,6 +33,8 @@ export class FileSystem {
   readonly #entries: DirectoryEntries
   readonly #listings = new Map<number, DirectoryListing>()
   #lastHandle = 0
+  /** The number of open files that a process could change through a mapping. Their handle is 1, and that of other files is 0. */
+  mappableCount = 0
 
   constructor(directory: string, space: VolumeSpace) {
     this.#space = space
@@ -59,7 +61,7 @@ export class FileSystem {
       case opcodes.readlink:
         return [fs.readlinkSync(this.inodes.namedPathOf(inode), 'buffer')]
       case opcodes.open:
-        return openReply()
+        return this.#open(request)
       case opcodes.read:
         return [this.contents.read(inode, request.int64(8), request.int32(16))]
       case opcodes.write: {
@@ -70,6 +72,7 @@ export class FileSystem {
         this.contents.allocate(inode, request.int64(8), request.int64(16), request.int32(24))
         return []
       case opcodes.release:
+        this.mappableCount -= request.int64(0)
         this.contents.close(inode)
         return []
       case opcodes.statfs:
@@ -86,7 +89,7 @@ export class FileSystem {
       case opcodes.lookup:
         return entries.lookUp(entryAt(0))
       case opcodes.create:
-        return [...entries.create(entryAt(16), request, request.int32(4)), ...openReply()]
+        return [...entries.create(entryAt(16), request, request.int32(4)), ...this.#open(request)]
       case opcodes.mknod:
         return entries.create(entryAt(16), request, request.int32(0))
       case opcodes.mkdir:
@@ -125,6 +128,12 @@ export class FileSystem {
       default:
         return undefined
     }
+  }
+
+  #open(request: FuseRequest): FuseReply {
+    const handle = request.int32(0) & O_RDWR ? 1 : 0
+    this.mappableCount += handle
+    return openReply(handle)
   }
 
   #setAttributes(request: FuseRequest, inode: Inode): void {

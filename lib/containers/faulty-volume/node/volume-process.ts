@@ -3,12 +3,13 @@
 // It runs outside its node and outlives the cluster's threads, because a dying container still writes back its mapped
 // pages. It exits when stdin has ended and the mount is gone. It never touches that mount, which would deadlock.
 
+import { execFile } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import * as net from 'node:net'
 import { createInterface } from 'node:readline'
 import { measureUsage } from '../../directories/index.js'
-import { type LostData, type VolumeCommand, type VolumeServerInfo, type VolumeServerOptions, VolumeSpace } from '../index.js'
+import { type LostData, type VolumeCommand, type VolumeServerInfo, type VolumeServerOptions, VolumeSpace, writebackMs } from '../index.js'
 import { FaultyDisk } from './faulty-disk.js'
 import { FuseConnection } from './fuse-connection.js'
 
@@ -27,7 +28,10 @@ async function serve(options: VolumeServerOptions): Promise<VolumeServerInfo> {
   connection.listen(request => disk.handle(request), exit)
   const socket = `/proc/${process.pid}/cwd/${randomUUID()}` // The real path may be too long for a socket.
   await once(control.listen(socket), 'listening')
-  const detectsSync = await disk.syncDetector.start(`/proc/${options.namespacePid}/root${options.mountPoint}`)
+  const root = `/proc/${options.namespacePid}/root${options.mountPoint}`
+  const detectsSync = await disk.syncDetector.start(root)
+  // Only the kernel knows which mapped pages are dirty, and the host may be set to keep them for much longer.
+  setInterval(() => disk.mayHaveMappedWrites && execFile('sync', ['-f', root], () => undefined), writebackMs)
   process.stdin.resume().on('close', () => {
     disk.setCondition({}) // A process cannot die while it waits for a sync.
     disk.syncDetector.stop()

@@ -5,6 +5,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type EventRecorder, resources } from '../../client/index.js'
 import type { PersistentVolumeClaim } from '../../kinds/index.js'
+import { faultyProvisioner } from '../../names/index.js'
 import { compareQuantities, quantity } from '../../object/index.js'
 import { volumeAnnotations } from '../../volumes/index.js'
 import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
@@ -36,7 +37,12 @@ class VolumeExpander {
     const read = yield* client.get(resources.persistentVolumes, { name })
     if (!read.ok) return doneOrRetry(read)
     const volume = read.value
-    if (!localProvisioners.has(volume.metadata.annotations?.[volumeAnnotations.provisionedBy] ?? '')) {
+    const provisioner = volume.metadata.annotations?.[volumeAnnotations.provisionedBy] ?? ''
+    if (provisioner === faultyProvisioner) {
+      this.#recorder.event(claim, 'Warning', 'VolumeResizeFailed', 'a faulty volume cannot be expanded: create a larger claim')
+      return 'done'
+    }
+    if (!localProvisioners.has(provisioner)) {
       this.#recorder.event(claim, 'Normal', 'ExternalExpanding', 'waiting for an external controller to expand this PVC')
       return 'done'
     }

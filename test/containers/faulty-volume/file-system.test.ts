@@ -1,0 +1,96 @@
+// Tests a mounted faulty volume from the outside, with the host's shell tools.
+
+import * as fs from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import t, { type Test } from 'tap'
+import { checkFuse } from '../../../lib/containers/faulty-volume/node/index.js'
+import { runInUserNamespace } from '../../../lib/io/namespace/node/index.js'
+import { containerSkipReason } from '../../e2e/containers/host-requirements.js'
+import { skipUnlessLong } from '../../long.js'
+import type { VolumeStep } from './fixture-steps.js'
+
+const skip = containerSkipReason() ?? (!fs.existsSync('/dev/fuse') && 'there is no /dev/fuse')
+const fixture = fileURLToPath(new URL('fixture-steps.js', import.meta.url))
+const [mmap, msync, read, renameat2] = process.arch === 'arm64' ? [222, 227, 63, 276] : [9, 26, 0, 316]
+
+async function perform(t: Test, ...steps: VolumeStep[]): Promise<{ outputs: string[]; descriptors: number }> {
+  return JSON.parse(await runInUserNamespace([process.execPath, fixture, t.testdir(), JSON.stringify(steps)]))
+}
+
+/** Changes a file from `old` to `new` through a mapping that stays open. */
+const writeMapped = (file: string, isSynced: boolean): string => `echo old >${file}; sync ${file}
+  (echo new | perl -e 'open F, "+<${file}"; $page = syscall(${mmap}, 0, 4, 3, 1, fileno F, 0); syscall(${read}, 0, $page, 4);
+    ${isSynced ? `syscall(${msync}, $page, 4, 4);` : ''} close STDOUT; sleep 600' &) | cat`
+
+t.test('without /dev/fuse, the error says what to do', async t => {
+  t.throws(() => checkFuse(`${t.testdir()}/fuse`), /the StorageClass faulty needs .*modprobe fuse/)
+})
+
+t.test('files, links and attributes behave as in an ordinary directory', { skip }, async t => {
+  const script = `mkdir -p a/b many; echo one >a/b/f; ln a/b/f hard; mv a c; rm c/b/f; ln -s "$(printf '/x\\377')" link
+    mkfifo fifo; (echo piped >fifo &); cat fifo; perl -MIO::Socket::UNIX -e '$s = IO::Socket::UNIX->new(Local => "socket", Listen => 1);
+      print "connected\\n" if IO::Socket::UNIX->new(Peer => "socket")'
+    echo odd >"$(printf 'n\\377')"; cat n*; mv n* odd; readlink link | od -c
+    echo two >two; perl -e '($a, $b) = qw(two c); print syscall(${renameat2}, -100, $a, -100, $b, $_), "\\n" for 1, 2'; cat c
+    exec 7>gone 8<gone; rm gone; (cd many; seq 1500 | xargs touch); echo open >&7; cat <&8; ls many | sort -u | wc -l
+    echo more >>hard; cat hard; rmdir two; chmod 2750 two; mkdir two/inherits; chmod 4711 hard
+    touch -d @1500000000.123 hard; touch -hd @-5 link; stat -c %y hard link
+    flock hard flock -n hard true || echo locked
+    truncate -s 1G sparse; fallocate -l 64K reserved; fallocate -p -l 8K reserved; stat -c '%s %b' sparse reserved
+    find . -mindepth 1 -name many -prune -o -printf '%p %M %n\\n' | sort`
+  const { outputs, descriptors } = await perform(t, script, `cd "$PLAIN"; ${script}`)
+  t.equal(outputs[0], outputs[1])
+  t.match(outputs[0], /piped\nconnected\nodd\n/)
+  t.ok(descriptors < 400, 'the server keeps no descriptor for most files')
+})
+
+t.test('a power loss keeps what Linux would keep, and loses the rest', { skip }, async t => {
+  const script = `echo new >syncfs; sync -f .; sleep 0.5
+    for file in appended overwritten renamed truncated; do echo old >$file; sync $file; done
+    for flag in oflag=sync oflag=dsync conv=fsync conv=fdatasync; do echo new | dd of=$flag $flag status=none; done
+    echo new | dd of=direct oflag=direct status=none
+    ${writeMapped('msync', true)}; ${writeMapped('mapped', false)}
+    echo new >temporary; mv temporary renamed; echo new >created; echo new >>appended; echo new 1<>overwritten; echo new >truncated`
+  const { outputs } = await perform(t, script, { restart: 'power' }, 'grep -l new * | xargs; grep -l old * | xargs; wc -c created')
+  t.strictSame(outputs[1].split('\n'), [
+    'conv=fdatasync conv=fsync direct msync oflag=dsync oflag=sync renamed syncfs',
+    'appended mapped overwritten truncated',
+    '0 created',
+    ''
+  ])
+})
+
+t.test('killing the node loses nothing, not even mapped pages', { skip }, async t => {
+  const { outputs } = await perform(t, `${writeMapped('mapped', false)}; echo new >file`, { restart: 'kill' }, 'cat *')
+  t.equal(outputs[1], 'new\nnew\n')
+})
+
+t.test('unsynced writes and mapped pages are written back after 30 s', { skip: skip || skipUnlessLong, timeout: 120_000 }, async t => {
+  const { outputs } = await perform(t, `${writeMapped('mapped', false)}; echo new >file; sleep 36`, { restart: 'power' }, 'cat *')
+  t.equal(outputs[1], 'new\nnew\n')
+})
+
+t.test('a volume holds its size, and faults take its space and fail its syncs', { skip }, async t => {
+  const { outputs } = await perform(
+    t,
+    'head -c 9M /dev/zero >big; du -m big',
+    { restart: 'kill' },
+    'stat -fc "%b %a" .; fallocate -l 1M more; rm big; head -c 7M /dev/zero >big && echo fits',
+    { isFull: true, failShare: 1 },
+    'echo x 1<>big && echo overwritten; head -c 1 big >>more; sync big',
+    {},
+    'echo x >>more; sync big'
+  )
+  t.match(outputs, [/No space.*\n8\tbig/, /^2048 0\n.*No space.*\nfits/, /^overwritten\n.*No space.*\n.*Input\/output error/, /^$/])
+})
+
+t.test('a slow sync holds up neither other files nor the end of the node', { skip }, async t => {
+  const { outputs } = await perform(t, { delayMs: 3_600_000 }, 'touch a; (sync a; touch synced) & sleep 0.2; echo b >b; ls')
+  t.equal(outputs[0], 'a\nb\n')
+})
+
+t.test('a rollback does not follow a symlink that has replaced a directory', { skip }, async t => {
+  const script = 'echo outside >"$PLAIN/f"; mkdir d; echo new >d/f; mv d moved; ln -s "$PLAIN" d; seq 300 | xargs touch'
+  const { outputs } = await perform(t, script, { restart: 'power' }, 'cat "$PLAIN/f" moved/f')
+  t.equal(outputs[1], 'outside\n')
+})
