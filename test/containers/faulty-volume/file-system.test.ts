@@ -34,7 +34,7 @@ t.test('files, links and attributes behave as in an ordinary directory', { skip 
     echo two >two; perl -e '($a, $b) = qw(two c); print syscall(${renameat2}, -100, $a, -100, $b, $_), "\\n" for 1, 2'; cat c
     exec 7>gone 8<gone; rm gone; (cd many; seq 1500 | xargs touch); echo open >&7; cat <&8; ls many | sort -u | wc -l
     echo more >>hard; cat hard; rmdir two; chmod 2750 two; mkdir two/inherits; chmod 4711 hard
-    touch -d @1500000000.123 hard; touch -hd @-5 link; stat -c %y hard link
+    touch -d @1500000000.123 hard; touch -hd @-5 link; stat -c %.6Y hard link
     flock hard flock -n hard true || echo locked
     truncate -s 1G sparse; fallocate -l 64K reserved; fallocate -p -l 8K reserved; stat -c '%s %b' sparse reserved
     find . -mindepth 1 -name many -prune -o -printf '%p %M %n\\n' | sort`
@@ -82,6 +82,14 @@ t.test('a volume holds its size, and faults take its space and fail its syncs', 
     'echo x >>more; sync big'
   )
   t.match(outputs, [/No space.*\n8\tbig/, /^2048 0\n.*No space.*\nfits/, /^overwritten\n.*No space.*\n.*Input\/output error/, /^$/])
+})
+
+t.test('the space of a deleted file is free as soon as it is closed', { skip }, async t => {
+  // O_PATH makes the kernel remember the inode without opening it.
+  const script = `head -c 4M /dev/zero >f; perl -e 'sysopen P, "f", 010000000; open F, "f"; unlink "f";
+    system "stat -fc %a ."; close F; system "stat -fc %a ."'`
+  const [whileOpen, afterwards] = (await perform(t, script)).outputs[0].split('\n').map(Number)
+  t.equal(afterwards - whileOpen, 1024)
 })
 
 t.test('a slow sync holds up neither other files nor the end of the node', { skip }, async t => {

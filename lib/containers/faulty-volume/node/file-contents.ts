@@ -59,6 +59,7 @@ export class FileContents {
   }
 
   close(inode: Inode): void {
+    if (--inode.openCount === 0 && inode.entries.length === 0) this.#inodes.stat(inode)
     if (this.#rewritten.delete(inode)) this.unsynced.addToJournal(inode, performance.now())
   }
 

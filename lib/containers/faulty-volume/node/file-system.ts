@@ -61,7 +61,7 @@ export class FileSystem {
       case opcodes.readlink:
         return [fs.readlinkSync(this.inodes.namedPathOf(inode), 'buffer')]
       case opcodes.open:
-        return this.#open(request)
+        return this.#open(request, inode)
       case opcodes.read:
         return [this.contents.read(inode, request.int64(8), request.int32(16))]
       case opcodes.write: {
@@ -89,7 +89,7 @@ export class FileSystem {
       case opcodes.lookup:
         return entries.lookUp(entryAt(0))
       case opcodes.create:
-        return [...entries.create(entryAt(16), request, request.int32(4)), ...this.#open(request)]
+        return [...entries.create(entryAt(16), request, request.int32(4)), ...this.#open(request, this.inodes.find(entryAt(16)) as Inode)]
       case opcodes.mknod:
         return entries.create(entryAt(16), request, request.int32(0))
       case opcodes.mkdir:
@@ -130,7 +130,8 @@ export class FileSystem {
     }
   }
 
-  #open(request: FuseRequest): FuseReply {
+  #open(request: FuseRequest, inode: Inode): FuseReply {
+    inode.openCount++
     const handle = request.int32(0) & O_RDWR ? 1 : 0
     this.mappableCount += handle
     return openReply(handle)
@@ -153,7 +154,7 @@ export class FileSystem {
   }
 }
 
-/** Node.js rounds down to microseconds, so half of one is added to a fraction. It accepts a time before 1970 only as a string. */
+/** Times are exact to a microsecond, and half of one is added against rounding down. Node.js takes a negative time only as a string. */
 function toSeconds(timeNs: bigint): string {
   const micros = Number(timeNs / 1000n)
   return String((micros % 1e6 === 0 ? micros : micros + 0.5) / 1e6)

@@ -24,6 +24,7 @@ export interface Inode {
   entries: readonly Entry[]
   /** The kernel's references, plus one for each entry of which this is the parent. */
   references: number
+  openCount: number
   size: number
   allocatedBytes: number
   descriptor?: number | undefined
@@ -97,13 +98,16 @@ export class InodeTable {
     const remaining = inode.entries.filter(other => !isSameEntry(other, entry))
     this.dereference(entry.parent, inode.entries.length - remaining.length)
     inode.entries = remaining
-    if (remaining.length === 0) this.#closable.delete(inode)
+    if (remaining.length > 0) return
+    this.#closable.delete(inode)
+    this.stat(inode)
   }
 
   /** Reads an inode's attributes, and accounts for any change of its size. */
   stat(inode: Inode): fs.BigIntStats {
     const stats = fs.fstatSync(this.descriptorOf(inode), { bigint: true })
-    const allocatedBytes = Number(stats.blocks) * blockBytes
+    // A deleted file's space is free once it is closed. The kernel may forget the inode only after later writes.
+    const allocatedBytes = stats.nlink === 0n && inode.openCount === 0 ? 0 : Number(stats.blocks) * blockBytes
     this.#space.usedBytes += allocatedBytes - inode.allocatedBytes
     inode.allocatedBytes = allocatedBytes
     inode.size = Number(stats.size)
@@ -167,6 +171,7 @@ export class InodeTable {
       type: Number(mode) & fs.constants.S_IFMT,
       entries: [],
       references: 0,
+      openCount: 0,
       size: Number(size),
       allocatedBytes: Number(blocks) * blockBytes
     }
