@@ -54,7 +54,7 @@ steps:
     [lossy.code, timeline, checks.filter(({ result }) => result !== 'passed').map(({ group }) => group)],
     [1, undefined, ['workload']]
   )
-  t.match(workload.summary, /were lost, .*before the power loss of db-0's node worker-1/)
+  t.match(workload.summary, /were lost, .*before .*the power loss of db-0's node worker-1/)
   t.match(
     readFileSync(`${directory}/page.html`, 'utf8'),
     new RegExp(` ${workload.writes.lost} acknowledged, but lost.*<b>service/db</b>`, 's')

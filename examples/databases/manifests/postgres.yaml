@@ -30,7 +30,7 @@ spec:
               export FAKEROOTKEY=$(faked-sysv | cut -d : -f 1) FAKEROOTUID=65534 FAKEROOTEUID=65534 FAKEROOTDONTTRYCHOWN=1
               export LD_PRELOAD=$(echo /usr/lib/*/libfakeroot/libfakeroot-sysv.so)
               mkdir -p $PGDATA
-              chown 65534 $PGDATA
+              /bin/chown 65534 $PGDATA # The shell's own chown ignores LD_PRELOAD.
               [ -e $PGDATA/PG_VERSION ] || initdb --username postgres --auth trust
               echo 'host all all all trust' >/tmp/hba.conf
               exec postgres -h '*' -k /tmp -c hba_file=/tmp/hba.conf $OPTIONS

@@ -26,7 +26,7 @@ pre { white-space: pre-wrap; font: 13px/1.5 ui-monospace, monospace }
 .result-passed { --color: var(--good) } .result-failed { --color: var(--bad) } .result-error { --color: var(--warn) }
 figure { margin: 1rem 0; overflow-x: auto } figure > svg { min-width: 40rem } figcaption span { margin-left: 1.2rem; color: var(--faint) }
 text { fill: var(--faint); font-size: 12px } line { stroke: var(--line) }
-.band { fill: var(--band); opacity: 0.15 } .band-number, li::marker { fill: var(--band); color: var(--band); font-weight: bold }
+.band { fill: var(--band); fill-opacity: 0.15; stroke: var(--band); stroke-opacity: 0.4 } .band-number, li::marker { fill: var(--band); color: var(--band); font-weight: bold }
 .succeeded { fill: var(--call); opacity: 0.7 } .failed { stroke: var(--warn); stroke-width: 1.5 } .lost, .nonlinearizable { fill: var(--bad); stroke: var(--back) }
 `
 
@@ -39,6 +39,7 @@ const markers = {
   nonlinearizable: { label: 'not linearizable', shape: 'm0-8l8 8l-8 8l-8-8z' }
 } as const satisfies Record<Sample['outcome'], object>
 const plot = { width: 960, height: 230, left: 56, right: 940, top: 20, bottom: 204 }
+const digitWidth = 8
 const bandWidthMin = 3
 const timeLabelsMax = 12
 const textWidth = 110
@@ -83,10 +84,12 @@ function renderTimeline({ faults, series }: Timeline): string {
   const times = [...faults.map(({ untilMs }) => untilMs), ...series.flatMap(({ samples }) => samples.map(({ atMs }) => atMs))]
   const [fromMs, toMs] = [Math.min(0, ...times), Math.max(1_000, ...times)]
   const xOf = (ms: number): number => Math.round(plot.left + ((ms - fromMs) / (toMs - fromMs)) * (plot.right - plot.left))
+  let numberX = 0
   const bands = faults.map((fault, index) => {
     const [x, width] = [xOf(fault.atMs), Math.max(bandWidthMin, xOf(fault.untilMs) - xOf(fault.atMs))]
+    numberX = Math.max(x, numberX + digitWidth * (String(index).length + 0.5)) // The numbers of close faults must not overlap.
     const band = `<rect class="band" x="${x}" y="${plot.top}" width="${width}" height="${plot.bottom - plot.top}">`
-    return `${band}<title>${describePeriod(fault)}</title></rect><text class="band-number" x="${x}" y="${plot.top - 6}">${index + 1}</text>`
+    return `${band}<title>${describePeriod(fault)}</title></rect><text class="band-number" x="${numberX}" y="${plot.top - 6}">${index + 1}</text>`
   })
   const stepSeconds = [1, 2, 5, 10, 30, 60, 300, 600].find(step => step * 1000 * timeLabelsMax >= toMs - fromMs) ?? 3_600
   const labels = Array.from({ length: Math.floor(toMs / 1000 / stepSeconds) + 1 }, (_, index) => index * stepSeconds).map(

@@ -75,12 +75,12 @@ export class StepExecutor {
       if (response.value === undefined || faultKindOf(step.fault).endsFaults === true) return []
       const index = ended.findLastIndex(({ id }) => id === response.value?.id)
       const [record] = index < 0 ? [] : ended.splice(index, 1)
-      return [
-        { description, atMs, untilMs: atMs + (record?.endedMs === undefined ? (step.fault.forMs ?? 0) : record.endedMs - record.sinceMs) }
-      ]
+      const lastedMs = record?.endedMs === undefined ? (step.fault.forMs ?? 0) : record.endedMs - record.sinceMs
+      const isIsolation = ['partition', 'cut'].includes(step.fault.action) && step.fault.targets.length === 1
+      return [{ description, atMs, untilMs: atMs + lastedMs, ...(isIsolation && { isolated: response.value.targets }) }]
     })
     return [...faults, ...this.#changes]
-      .map(({ description, atMs, untilMs }) => ({ description, atMs: atMs - startedMs, untilMs: untilMs - startedMs }))
+      .map(period => ({ ...period, atMs: period.atMs - startedMs, untilMs: period.untilMs - startedMs }))
       .sort((a, b) => a.atMs - b.atMs)
   }
 

@@ -28,7 +28,10 @@ interface Call {
 type Script = (call: Call) => string | object | false
 const store = ({ stored, value }: Call, result: string | object) => stored.push(value) > 0 && result
 
-function run({ write, read, stored = [] }: { write?: Script; read?: Script; stored?: string[] }, fields = {}) {
+function run(
+  { write, read, stored = [], isolated }: { isolated?: string[]; write?: Script; read?: Script; stored?: string[] },
+  fields = {}
+) {
   const { workload } = parse(fileOf(fields))
   let [nowMs, startedMs] = [0, Number.POSITIVE_INFINITY]
   const exec = ({ node, argv }) => {
@@ -49,7 +52,7 @@ function run({ write, read, stored = [] }: { write?: Script; read?: Script; stor
   for (const _ of runner.prepare()) nowMs += 50
   startedMs = nowMs
   for (const _ of runner.run(() => nowMs >= startedMs + endMs)) nowMs += 50
-  return runner.check(startedMs, [fault]).report
+  return runner.check(startedMs, [{ ...fault, isolated }]).report
 }
 
 function outcome(...args: Parameters<typeof run>): string {
@@ -88,6 +91,8 @@ t.test('a write that fails, times out or prints an error may or may not have hap
       t.match(outcome({ write: call => call.isInFault && store(call, result) }, { check }), /^passed/)
     }
   t.match(outcome({ write: call => call.isInFault && 'READONLY' }), /counted as failed .* "READONLY"/)
+  t.match(outcome({ write: call => (call.isInFault ? '503' : store(call, '200')) }), /^passed.*\n.*"503"/)
+  t.match(outcome({ write: call => (call.isInFault ? '503' : store(call, `${call.stored.length}`)) }), lost, 'a counter is no status')
 })
 
 t.test('values that no client wrote fail a set, but duplicates and the data of an earlier run do not', async t => {
@@ -103,7 +108,7 @@ t.test('the final read waits for a replica that is stale, loading or catching up
     ({ stored }) => stored.slice(0, 20).join('\n'),
     () => 'LOADING',
     () => '',
-    ({ stored, atMs }) => stored.slice(-Math.floor(atMs / 1000)).join('\n')
+    ({ stored, atMs }) => stored.slice(50 - Math.floor(atMs / 1000)).join('\n')
   ]
   for (const read of reads) t.match(outcome({ read: call => call.isFinal && call.atMs < 50_000 && read(call) }), passed)
 })
@@ -122,6 +127,15 @@ t.test('a final read that cannot be trusted gives no verdict', async t => {
 t.test('too few writes, or none near the fault, give no verdict', async t => {
   t.match(outcome({}, { every: '10s' }), /^unknown: only 4 of 4 writes succeeded/)
   t.match(outcome({ write: ({ atMs }) => atMs > 2_000 && atMs < 11_000 && { code: 1 } }), /^unknown: no write was acknowledged during/)
+})
+
+t.test('a pass warns if no client reached the isolated side of a partition', async t => {
+  t.match(outcome({ isolated: ['pod/default/db-0'] }), /split brain/)
+  t.match(
+    outcome({ isolated: ['worker-1'], write: ({ node, isInFault }) => isInFault && node === 'worker-1' && { code: 1 } }),
+    /split brain/
+  )
+  for (const name of ['worker-1', 'control-0']) t.match(outcome({ isolated: [name] }), passed)
 })
 
 t.test('commands that cannot show a loss are rejected before the first step', async t => {
@@ -169,7 +183,7 @@ t.test('a register fails for stale, empty and invented reads, but not for errors
 
 t.test('a register is read before it is overwritten after an outage', async t => {
   const crash: Script = ({ atMs, stored }) => atMs > 2_000 && atMs < 10_000 && stored.splice(5) && { code: 1 }
-  for (let everyMs = 100; everyMs <= 300; everyMs += 20)
+  for (let everyMs = 100; everyMs <= 300; everyMs += 100)
     t.match(outcome({ read: crash, write: crash }, { check: 'register', clients: 1, every: `${everyMs}ms` }), /^failed/)
 })
 

@@ -48,6 +48,8 @@ const anomaliesListedMax = 100
 const namesListedMax = 3
 /** A write puts a fault to the test if it is acknowledged during the fault, or at most this long before it. */
 const nearFaultMs = 5_000
+/** A fault can take this long to start, so a shorter one counts as instant. */
+const lastingFaultMsMin = 500
 
 const unknown = (summary: string): Verdict => ({ result: 'unknown', summary, anomalies: [] })
 
@@ -92,10 +94,8 @@ function checkSet({ history, finalRead: { missing, unexpected }, faults }: Recor
   const lost = acknowledged.filter(({ value }) => missingValues.has(value))
   const findings: string[] = []
   if (lost.length > 0) {
-    const groups = countByText(lost.map(write => describeTime(write, faults)))
-    const times = groups.map(([time, count]) => (groups.length > 1 ? `${count} ${time}` : count > 1 ? `all ${time}` : time))
     findings.push(
-      `${lost.length} of ${acknowledged.length} acknowledged writes ${lost.length === 1 ? 'was' : 'were'} lost, ${firstNames(times, namesListedMax)}`
+      `${lost.length} of ${acknowledged.length} acknowledged writes ${lost.length === 1 ? 'was' : 'were'} lost, ${describeTimes(lost, faults)}`
     )
   }
   if (unexpected.length > 0)
@@ -106,14 +106,26 @@ function checkSet({ history, finalRead: { missing, unexpected }, faults }: Recor
   return { result: 'passed', summary: `all ${acknowledged.length} acknowledged writes were read back`, anomalies: [] }
 }
 
-/** Relates an operation to the faults. A write is lost after it was made, so the next fault matters more than the previous one. */
-function describeTime({ kind, returnedMs }: Operation, faults: readonly FaultPeriod[]): string {
+const relations = ['before', 'during', 'after', 'without'] as const
+
+/** Relates an operation to a fault. A write is lost after it was made, so the next fault matters more than the previous one. */
+function relateToFault({ kind, returnedMs }: Operation, faults: readonly FaultPeriod[]): readonly [(typeof relations)[number], string] {
   const started = faults.filter(({ atMs }) => atMs <= returnedMs)
   const [active, previous, next] = [started.findLast(({ untilMs }) => returnedMs <= untilMs), started.at(-1), faults[started.length]]
-  if (active !== undefined) return `during ${active.description}`
-  if (next !== undefined && (kind === 'write' || previous === undefined))
-    return `${kind === 'write' ? 'written ' : ''}before ${next.description}`
-  return previous === undefined ? 'without any fault' : `after ${previous.description}`
+  if (active !== undefined) return ['during', active.description]
+  if (next !== undefined && (kind === 'write' || previous === undefined)) return ['before', next.description]
+  return previous === undefined ? ['without', 'any fault'] : ['after', previous.description]
+}
+
+/** Returns text such as `all during the partition of redis-0`. */
+function describeTimes(writes: readonly Operation[], faults: readonly FaultPeriod[]): string {
+  const related = writes.map(write => relateToFault(write, faults))
+  const groups = countByText(related.map(([, fault]) => fault)).map(([fault, count]) => {
+    const found = relations.filter(relation => related.some(pair => pair[0] === relation && pair[1] === fault))
+    const amount = count < writes.length ? `${count} ` : count > 1 ? 'all ' : ''
+    return `${amount}${found[0] === 'before' ? 'written ' : ''}${found.join(' or ')} ${fault}`
+  })
+  return firstNames(groups, namesListedMax)
 }
 
 const isEmptyRead = (operation: Operation): boolean => isSuccessful(operation) && operation.value === null
@@ -129,7 +141,7 @@ function checkRegister({ workload, history, faults, stepsMax }: RecordedRun): Ve
     const operation = checked[operations.indexOf(stuck as RegisterOperation)] as Operation
     const { kind, node, value, invokedMs } = operation
     const action = `${kind === 'read' ? 'read' : 'wrote'} ${excerptOf(value ?? 'nothing')}`
-    const summary = `at ${formatSeconds(invokedMs)}, ${describeTime(operation, faults)}, a client on ${node} ${action}, ${explainViolation(operation, checked)}`
+    const summary = `at ${formatSeconds(invokedMs)}, ${relateToFault(operation, faults).join(' ')}, a client on ${node} ${action}, ${explainViolation(operation, checked)}`
     return { result: 'failed', summary, anomalies: [operation] }
   }
   if (checked.length < history.length)
@@ -186,10 +198,28 @@ const describeUntested = (faults: readonly FaultPeriod[]): string =>
     namesListedMax
   )}: put \`wait: { writes: ${successesMin} }\` before it`
 
+function isIsolatedFromClients({ isolated = [], atMs, untilMs }: FaultPeriod, history: readonly Operation[]): boolean {
+  const local = history.filter(({ node }) => isolated.includes(node))
+  if (local.length === 0) return isolated.some(name => name.startsWith('pod/'))
+  return !local.some(
+    operation => isSuccessful(operation) && operation.invokedMs > atMs + lastingFaultMsMin && operation.returnedMs < untilMs
+  )
+}
+
 function coverageWarnings(run: RecordedRun): string[] {
   const untested = untestedFaults(run)
   const unusual = run.history.filter(({ hasUnusualOutput }) => hasUnusualOutput)
   const warnings = untested.length > 0 ? [describeUntested(untested)] : []
+  const missed = run.faults.find(
+    ({ atMs, untilMs }) =>
+      untilMs - atMs >= lastingFaultMsMin && !run.history.some(({ invokedMs, returnedMs }) => invokedMs <= untilMs && returnedMs >= atMs)
+  )
+  if (missed !== undefined) warnings.push(`no operation ran during ${missed.description}: lower \`every\``)
+  const unreached = run.faults.find(fault => isIsolatedFromClients(fault, run.history))
+  if (unreached !== undefined)
+    warnings.push(
+      `no operation succeeded on the isolated side of ${unreached.description}, which also cuts off clients and DNS. To test for a split brain, name the other servers as a second target`
+    )
   if (unusual[0] !== undefined)
     warnings.push(
       `${formatCount(unusual.length, 'command')} counted as failed because of unusual output. For example, ${unusual[0].failure}. If that is no error, discard it`

@@ -52,7 +52,7 @@ export class ClientPods {
     const timeoutMs = Math.max(withinMs, startTimeoutMsMin)
     for (const deadlineMs = this.#host.nowMs() + timeoutMs; ; yield* sleep(this.#host, listEveryMs)) {
       const problem = yield* this.#listPods()
-      if (this.#podsByNode.size === this.nodes.length) return Number(this.#runId)
+      if (this.nodes.every(node => this.#podsByNode.has(node))) return Number(this.#runId)
       if (this.#host.nowMs() >= deadlineMs)
         throw new ExperimentRunError(
           `the clients, which need \`sh\` and \`sleep\`, did not start within ${formatDuration(timeoutMs)}: ${problem}`,

@@ -81,11 +81,11 @@ const wordsOf = (line: string): string =>
 /** The lines that a command printed when it was known to have worked. */
 export class UsualOutput {
   readonly #lines = new Set<string>([''])
-  #canBeEmpty = false
+  readonly #lastLines = new Set<string>()
 
   learn({ stdout, stderr }: CommandOutput): void {
     for (const line of linesOf(`${stdout}\n${stderr}`)) this.#lines.add(wordsOf(line))
-    this.#canBeEmpty ||= stdout.trim() === ''
+    this.#lastLines.add(linesOf(stdout).at(-1) ?? '')
   }
 
   unusualLines(text: string): string[] {
@@ -96,7 +96,10 @@ export class UsualOutput {
   difference({ stdout, stderr }: CommandOutput): string {
     const [line] = this.unusualLines(`${stdout}\n${stderr}`)
     if (line !== undefined) return describeUnusualOutput(line)
-    return stdout.trim() === '' && !this.#canBeEmpty ? describeUnusualOutput('') : ''
+    const last = linesOf(stdout).at(-1) ?? ''
+    // A small number that never changed is a result, such as an HTTP status or a count of replicas.
+    const hasStatus = this.#lastLines.size === 1 && /^\d{1,3}$/.test([...this.#lastLines].join(''))
+    return (last === '' || hasStatus) && !this.#lastLines.has(last) ? describeUnusualOutput(last) : ''
   }
 }
 
