@@ -115,7 +115,7 @@ const notAnnotations = {
   taints: /^node(\.cloudprovider)?\.kubernetes\.io\/(?!instance-type)/,
   'types of Secrets': /\/(basic-auth|ssh-auth|dockercfg|dockerconfigjson|tls|token|service-account-token)$/,
   signers: /^kubernetes\.io\/(kube-apiserver-.*|kubelet-serving|legacy-unknown)$/,
-  'controllers, provisioners and an image': /\/(ingress|ingress-nginx|job-controller|csi|no-provisioner|minikube-hostpath|any)$/,
+  'controllers, provisioners and an image': /\/(ingress|ingress-nginx|job-controller|csi|no-provisioner|minikube-hostpath|faulty|any)$/,
   'prefixes of resources': /^kubernetes\.io\/$|^deviceclass\./
 }
 
