@@ -30,7 +30,7 @@ export const faultyVolume: Scenario = {
       const kubectl = (namespace: string, ...args: string[]) =>
         run(kubectlPath(), ['--kubeconfig', cluster.kubeconfig, '-n', namespace, ...args])
       const pgbench = (namespace: string, ...args: string[]) =>
-        kubectl(namespace, 'exec', 'postgres-0', '--', 'pgbench', '-h/tmp', '-Upostgres', ...args)
+        kubectl(namespace, 'exec', 'postgres-0', '--', 'pgbench', '-h127.0.0.1', '-Upostgres', ...args, 'postgres')
       const manifests = readFileSync(`${example}/manifests/postgres.yaml`, 'utf8')
       for (const name of ['faulty', 'standard']) {
         await kubectl(name, 'create', 'namespace', name)
