@@ -9,7 +9,7 @@ const container = change => ({ containers: [{ ...second.containers[0], ...change
 const skew = { action: 'skew', targets: ['worker-1'], by: '1h' }
 const web = { targets: ['pod/app=web'] }
 
-const cases: [string, object, object, string?][] = [
+const cases: [string, object, object, ...string[]][] = [
   ['skew gives no warning for stand-ins', skew, { runtimes: ['stand-in'] }],
   [
     'skew gives no warning for a control plane machine, which has no containers',
@@ -26,13 +26,15 @@ const cases: [string, object, object, string?][] = [
     'a power loss warns that the volumes of real containers are not affected',
     { action: 'kill', targets: ['worker-1'], power: true },
     { runtimes: ['runc'] },
-    'the volumes of real containers lose no unsynced data: use the StorageClass faulty'
+    'the volumes of real containers lose no unsynced data',
+    'to lose it, use claims of the StorageClass faulty'
   ],
   [
     'a power loss of only the container runtime also warns about volumes',
     { action: 'kill', targets: ['worker-1/runc'], power: true },
     { runtimes: ['runc'], parts: [{ address: 'worker-1/runc', thread: 'worker-1/runc', role: 'runc', state: 'running' }] },
-    'the volumes of real containers lose no unsynced data: use the StorageClass faulty'
+    'the volumes of real containers lose no unsynced data',
+    'to lose it, use claims of the StorageClass faulty'
   ],
   [
     'kill names the pods that are not running',
@@ -60,14 +62,14 @@ const cases: [string, object, object, string?][] = [
   ]
 ]
 
-for (const [title, fault, cluster, warning] of cases)
+for (const [title, fault, cluster, ...expected] of cases)
   t.test(title, async t => {
     const host = new RecordingHost()
     host.currentTopology = { ...topology, ...cluster }
     const records = []
     host.injector.listen(({ record }) => records.push(record))
     const { done, warnings } = host.inject(fault)
-    t.strictSame(warnings, warning && [warning])
+    t.strictSame(warnings, expected.length === 0 ? undefined : expected)
     t.strictSame(records[0].warnings, warnings)
-    t.equal(/^warning: (.*)$/m.exec(done)?.[1], warning)
+    t.equal(/^warning: (.*)$/m.exec(done)?.[1], expected[0])
   })

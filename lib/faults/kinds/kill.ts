@@ -95,13 +95,14 @@ function volumeWarnings({ hit }: ResolvedFault, topology: FaultTopology): string
     ? []
     : ['data that only sync or syncfs saved is lost too: install perl']
   if (faulty.length > 0) return ['only claims of the StorageClass faulty lose data', ...syncWarnings]
-  const advice = topology.runtimes?.includes('runc') === true ? ': use the StorageClass faulty' : ''
-  return runtimeWarnings(
+  const warnings = runtimeWarnings(
     { ...hit, machines },
     topology,
     ['runc', 'program', 'stand-in'],
-    containers => `the volumes of ${containers} lose no unsynced data${advice}`
+    containers => `the volumes of ${containers} lose no unsynced data`
   )
+  const hasFaultyClass = warnings.length > 0 && topology.runtimes?.includes('runc') === true
+  return hasFaultyClass ? [...warnings, 'to lose it, use claims of the StorageClass faulty'] : warnings
 }
 
 function isRepeatedPodKill({ fault, hit }: ResolvedFault<KillOptions>): boolean {
