@@ -73,7 +73,7 @@ export function checkHistory(run: RecordedRun): { readonly report: WorkloadRepor
       .slice(0, anomaliesListedMax)
       .map(({ kind, value, node, invokedMs }) => ({ kind, value: value && excerptOf(value), node, atMs: Math.round(invokedMs) })),
     unexpected: finalRead.unexpected.slice(0, anomaliesListedMax).map(excerptOf),
-    failures: countByText(failures.map(({ failure }) => failure))
+    failures: countByText(failures.map(({ failure, value }) => (value === null ? failure : failure.replaceAll(value, '$$VALUE'))))
       .slice(0, namesListedMax)
       .map(([reason, times]) => ({ reason, count: times })),
     warnings: [...finalRead.warnings, ...(result === 'passed' ? coverageWarnings(run) : [])]
