@@ -33,6 +33,7 @@ export const parts: readonly Part[] = [
     concurrency: 2
   },
   { name: 'databases', files: /^e2e\/database-examples/, concurrency: 1 },
+  { name: 'scenarios', files: /^e2e\/standard-scenarios/, concurrency: 1 },
   { name: 'machines', files: /^e2e\/(advertised|node-join|lab|upstream-components|ha-control-plane)/, concurrency: 2 },
   { name: 'real-nodes', files: /^e2e\/real-nodes/, concurrency: 1 },
   { name: 'store', files: /^(store\/|e2e\/(etcd|external-etcd|store|watch-failover))/, concurrency: 2 },

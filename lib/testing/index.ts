@@ -19,7 +19,7 @@ export {
 export { goClockFlag } from './clock/go-overlay.js'
 export { createEnvtestArchive } from './envtest/archive.js'
 export { envtestFolder, envtestScripts } from './envtest/binaries-folder.js'
-export { type Customize, findKustomization, type ManifestFile, readManifestFiles, skipWithNotice } from './manifest-files.js'
+export { type Customize, findKustomization, type ManifestFile, readManifestFiles, skipWithNotice, toManifest } from './manifest-files.js'
 export { fetchOpenRequests } from './request-history.js'
 export { webhooksOf } from './run/apply-installation.js'
 export {

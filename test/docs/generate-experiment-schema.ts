@@ -62,6 +62,7 @@ const stepKinds = [
 const probeFields = {
   call: described('service/NAME[.NAMESPACE][:PORT][/PATH], pod/NAME[.NAMESPACE], api/read or api/write.', { type: 'string', pattern: '/' }),
   name,
+  dns: described('If false, calls skip the name lookup.', { type: 'boolean' }),
   protocol: { enum: ['http', 'tcp'] },
   status: described('The required status. Default: 2xx.', oneOrList(integer(200, 599))),
   body: text('Text that the response must contain.'),
@@ -153,6 +154,8 @@ const fileFields = {
   seed: integer(0, 2 ** 32 - 1),
   cluster: described('Options of startCluster.', object({ ...mapValues(clusterOptions, clusterOptionSchema), nodeGrace: ref('duration') })),
   manifests: described('Inline objects, or paths relative to this file.', ref('manifests')),
+  readyWithin: described('How long the manifests may take to become healthy. Default: 1m.', ref('duration')),
+  diagnose: described('Names the causes of failed calls, and fails if the manifests could avoid one.', { type: 'boolean' }),
   probes: described('Calls that repeat during the run.', list(object(probeFields, ['call']), probesMax)),
   workload: described(
     'Clients that write and read, and whose history is checked.',

@@ -305,8 +305,10 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [...base, 'lib/io/dns', ...of('kubernetes', 'kinds proxy')],
     types: ['lib/io/sockets', 'lib/kubernetes/kubelet']
   },
+  'lib/chaos/diagnosis': { imports: ['lib/kubernetes/object'], types: ['lib/kubernetes/kinds'] },
   'lib/chaos/experiment': {
     imports: [
+      'lib/chaos/diagnosis',
       ...of('runtime', 'std'),
       ...of('kubernetes', 'feature-gates object yaml health client'),
       'lib/faults',
@@ -314,7 +316,11 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/checkers',
       'lib/chaos/probe'
     ],
-    types: ['lib/topology', 'lib/runtime/trace']
+    types: ['lib/topology', 'lib/runtime/trace', 'lib/kubernetes/kinds']
+  },
+  'lib/chaos/scenarios': {
+    imports: ['lib/runtime/std', ...of('kubernetes', 'object yaml'), 'lib/junit', ...of('chaos', 'probe diagnosis experiment')],
+    types: ['lib/kubernetes/kinds']
   },
   'lib/chaos/runner': {
     imports: [
@@ -559,7 +565,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/chaos/probe',
       'lib/checkers',
       'lib/workloads',
-      'lib/chaos/experiment',
+      ...of('chaos', 'experiment scenarios'),
       'lib/explore/analysis',
       'lib/seed-search',
       'lib/chaos/runner',

@@ -24,7 +24,7 @@ export async function define(chaos: Command): Promise<void> {
     .addOption(outputOption())
     .action(async options => (await import('./list.js')).list(options))
   for (const kind of catalogue) defineFault(chaos.command(kind.name).description(kind.summary), kind)
-  const run = chaos.command('run').description('inject random faults for a while, then heal them; starts a cluster if none is running')
+  const run = chaos.command('run').description('test manifests against common failures, run an experiment, or inject random faults')
   if (isInvoked('run')) (await import('./run-command-options.js')).define(run)
 }
 

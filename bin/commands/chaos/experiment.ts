@@ -8,6 +8,7 @@ import {
   type ExperimentReport,
   fileBytesMax,
   formatJunitReport,
+  manifestBytesMax,
   readExperiment,
   rejectCommands,
   rejectedReport,
@@ -19,7 +20,6 @@ import {
   seedDefault
 } from '../../../lib/chaos/experiment/index.js'
 import { runOnThreads } from '../../../lib/chaos/runner/index.js'
-import { advanceClockInSteps } from '../../../lib/cluster/index.js'
 import { loadSimulatedExperiment } from '../../../lib/simulation/node/index.js'
 import { TraceFile } from '../../format/trace-file.js'
 import { Interruption } from '../../interrupt-signals.js'
@@ -29,7 +29,7 @@ import { readOptionFile } from '../../settings/read-option-file.js'
 import type { CommandOptions } from '../control-client.js'
 import { downloadTrace } from '../trace.js'
 import { startExperimentCluster, validateCluster } from './experiment-cluster.js'
-import { findOrStartTarget } from './target-cluster.js'
+import { controlsOf, findOrStartTarget } from './target-cluster.js'
 
 export interface ExperimentOptions extends CommandOptions {
   readonly seed?: number
@@ -46,8 +46,8 @@ interface RunContext {
   onProgress(activity: string): void
 }
 
-const exitCodes = { passed: 0, failed: 1, error: 2 } as const
-const reportWidth = 80
+export const exitCodes = { passed: 0, failed: 1, error: 2 } as const
+export const reportWidth = 80
 const dashboardPortFirst = 7400
 
 export async function runExperiment(file: string, options: ExperimentOptions): Promise<void> {
@@ -58,7 +58,9 @@ export async function runExperiment(file: string, options: ExperimentOptions): P
   try {
     // Fail early if an output file cannot be written, and leave no stale report behind.
     for (const output of [options.html, options.junit, options.trace]) if (output !== undefined) truncateOutput(output, file)
-    const experiment = readExperiment(file, readTextWithLimit(file), name => readTextWithLimit(path.resolve(path.dirname(file), name)))
+    const experiment = readExperiment(file, readTextWithLimit(file), name =>
+      readTextWithLimit(path.resolve(path.dirname(file), name), manifestBytesMax)
+    )
     seed = options.seed ?? experiment.seed ?? seedDefault
     const run = options.sim === true ? executeInSimulator : executeOnThreads
     report = await run({ ...experiment, recordsTimeline: options.html !== undefined }, options, {
@@ -96,12 +98,12 @@ function truncateOutput(output: string, file: string): void {
   writeFileSync(output, '')
 }
 
-function readTextWithLimit(file: string): string {
+export function readTextWithLimit(file: string, bytesMax = fileBytesMax): string {
   const stats = statSync(file, { throwIfNoEntry: false })
-  const tooLarge = new ExperimentError(`${file} is larger than ${fileBytesMax >> 20} MiB, the limit for experiment files`)
+  const tooLarge = new ExperimentError(`${file} is larger than ${bytesMax >> 20} MiB, the limit for such files`)
   if (stats?.isDirectory() === true) throw new ExperimentError(`${file} is a directory, not a file`)
   if (stats?.isFile() === false) throw new ExperimentError(`${file} is not a regular file`)
-  if ((stats?.size ?? 0) > fileBytesMax) throw tooLarge
+  if ((stats?.size ?? 0) > bytesMax) throw tooLarge
   return readOptionFile(file)
 }
 
@@ -132,16 +134,10 @@ async function executeOnThreads(
     experiment.cluster === undefined
       ? await findOrStartTarget(dataDir, clusterOptions)
       : await startExperimentCluster(experiment, clusterOptions)
-  const control = (method: string, params: object): Promise<unknown> => target.call({ method, params })
+  const { control, advanceClock } = controlsOf(target, signal)
   try {
     // The dashboard's server starts recording when it is first requested.
     const { page } = trace === undefined ? { page: '' } : ((await control('page', {})) as { page: string })
-    const advanceClock = (byMs: number) =>
-      advanceClockInSteps(
-        params => control('clock', params),
-        byMs,
-        () => !signal.aborted
-      )
     const report = await runOnThreads(experiment, { ...context, control, advanceClock, directory: path.dirname(experiment.file) })
     if (trace === undefined) return report
     return await downloadTrace(page, trace, 0).then(

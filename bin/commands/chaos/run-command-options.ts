@@ -1,16 +1,32 @@
 // Defines the options of `kabuki chaos run`.
 
-import { type Command, InvalidArgumentError } from 'commander'
+import { fstatSync } from 'node:fs'
+import { type Command, InvalidArgumentError, Option } from 'commander'
 import { readProbeFlag } from '../../../lib/chaos/experiment/index.js'
 import { type LiveProbe, liveFaultKinds } from '../../../lib/chaos/runner/index.js'
+import { type Scenario, scenarios } from '../../../lib/chaos/scenarios/index.js'
 import { catalogueNamesOf, readFaultNames } from '../../../lib/faults/index.js'
 import { dataDirOption, durationOption, integerParser, outputOption, parseFilePath } from '../../arguments.js'
-import type { ExperimentOptions } from './experiment.js'
+import { writeError } from '../../output.js'
 import { type ChaosRunOptions, chaosRun } from './run.js'
+import type { ScenarioOptions } from './scenarios.js'
 
 const parseFaultKinds = (text: string): readonly string[] =>
   readFaultNames(text, { supported: liveFaultKinds, unsupportedReason: name => `only \`kabuki sim\` supports ${name}` })
 
+const scenarioNames = scenarios.map(({ name }) => name).join(', ')
+
+function parseScenarios(text: string, previous: readonly Scenario[] = []): readonly Scenario[] {
+  const names = text
+    .toLowerCase()
+    .split(',')
+    .map(name => name.trim())
+  if (!names.every(name => scenarios.some(scenario => scenario.name === name))) throw new InvalidArgumentError(`some of ${scenarioNames}`)
+  return scenarios.filter(scenario => names.includes(scenario.name) || previous.includes(scenario))
+}
+
+const nodesMax = 12
+const jobsMax = 64
 const probesMax = 8
 
 function parseProbe(text: string, previous: readonly LiveProbe[] = []): readonly LiveProbe[] {
@@ -23,11 +39,11 @@ function parseProbe(text: string, previous: readonly LiveProbe[] = []): readonly
 export const define = (command: Command): void =>
   void command
     .argument(
-      '[file]',
-      'run this experiment instead (docs/reference/experiments.md); exit codes: 0 passed, 1 failed, 2 no verdict',
-      parseFilePath
+      '[files...]',
+      'manifests to test in the standard scenarios (files, folders, or - for standard input), or one experiment; without any, inject random faults',
+      (text: string, previous: readonly string[] = []) => [...previous, text === '-' ? text : parseFilePath(text)]
     )
-    .addOption(durationOption('--for <duration>', 'how long to inject faults', 60_000))
+    .addOption(durationOption('--for <duration>', 'how long to inject random faults, or each node and DNS fault of a scenario', 60_000))
     .option('--check', 'send API requests during the run, check the API’s guarantees, and check that your workloads recover')
     .option(
       '--probe <service>',
@@ -41,24 +57,62 @@ export const define = (command: Command): void =>
       parseFaultKinds
     )
     .option('--history <directory>', 'where to save the request history; default: saved only if a guarantee is violated', parseFilePath)
+    .option('--scenarios <list>', `comma-separated scenarios to run: ${scenarioNames}; default: all`, parseScenarios)
+    .option('--workload <file>', 'check data in the scenarios with this workload (docs/reference/scenarios.md)', parseFilePath)
+    .option('--save <directory>', 'save the scenarios as experiment files', parseFilePath)
+    .addOption(new Option('--runtime <name>', 'what the scenarios’ containers run; default: stand-in').choices(['stand-in', 'runc']))
+    .option('--nodes <n>', 'number of nodes in the scenarios; default: 3, or what anti-affinity needs', integerParser(2, nodesMax))
+    .addOption(new Option('--default-storage-class <name>', 'the scenarios’ default StorageClass').choices(['standard', 'faulty']))
+    .option('--jobs <n>', 'number of scenarios to run at once; default: based on cores and memory', integerParser(1, jobsMax))
     .option('--sim', 'run the experiment in the simulator, where the same seed gives the same run')
     .option('--allow-host-access', 'let the experiment’s `cluster` use this machine’s files and ports, and outside addresses')
-    .option('--html <file>', 'write a page that plots the experiment’s latency and failures', parseFilePath)
-    .option('--junit <file>', 'write the experiment’s report as JUnit XML', parseFilePath)
+    .option('--html <file>', 'write a page that plots latency and failures', parseFilePath)
+    .option('--junit <file>', 'write the report as JUnit XML', parseFilePath)
     .option('--trace <file>', 'write the experiment’s trace for `kabuki playground`; a .gz file is compressed', parseFilePath)
     .addOption(dataDirOption())
     .addOption(outputOption())
-    .action((file: string | undefined, options: ChaosRunOptions & ExperimentOptions) => run(command, file, options))
+    .action((files: readonly string[], options: ChaosRunOptions & ScenarioOptions) => run(command, files, options))
 
-const randomRunOptions = ['for', 'check', 'faults', 'probe', 'history']
-const experimentOptions = ['sim', 'html', 'junit', 'trace', 'allowHostAccess']
+const reportOptions = ['html', 'junit']
+/** Each kind of run rejects the options that only the other kinds list. */
+const optionsByKind = {
+  random: ['for', 'check', 'faults', 'probe', 'history', 'dataDir'],
+  experiment: [...reportOptions, 'sim', 'trace', 'allowHostAccess', 'dataDir'],
+  manifests: [...reportOptions, 'for', 'probe', 'scenarios', 'workload', 'save', 'runtime', 'nodes', 'defaultStorageClass', 'jobs']
+}
+type RunKind = keyof typeof optionsByKind
 
-async function run(command: Command, file: string | undefined, options: ChaosRunOptions & ExperimentOptions): Promise<void> {
-  const misplaced = (file === undefined ? experimentOptions : randomRunOptions).find(name => command.getOptionValueSource(name) === 'cli')
-  if (misplaced === undefined)
-    return file === undefined ? chaosRun(options) : (await import('./experiment.js')).runExperiment(file, options)
-  process.exitCode = 2
-  if (file === undefined)
-    throw new Error(`--${misplaced.replace(/[A-Z]/g, '-$&').toLowerCase()} only applies to an experiment: pass an experiment file`)
-  throw new Error(`--${misplaced} cannot be used with an experiment file, which defines its own faults and checks`)
+async function run(command: Command, files: readonly string[], options: ChaosRunOptions & ScenarioOptions): Promise<void> {
+  const isGiven = (name: string): boolean => command.getOptionValueSource(name) === 'cli'
+  const kind = await kindOf(files, isGiven)
+  const misplaced = Object.values(optionsByKind)
+    .flat()
+    .find(name => isGiven(name) && !optionsByKind[kind].includes(name))
+  if (misplaced !== undefined) {
+    process.exitCode = 2
+    throw new Error(`--${misplaced.replace(/[A-Z]/g, '-$&').toLowerCase()} ${describeMisplacement(kind, misplaced)}`)
+  }
+  if (kind === 'experiment') return (await import('./experiment.js')).runExperiment(files[0] as string, options)
+  if (kind === 'manifests')
+    return (await import('./scenarios.js')).runScenarios(files, { ...options, ...(isGiven('for') && { faultMs: options.for }) })
+  if (!optionsByKind.random.some(isGiven) && fstatSync(0).isFIFO())
+    writeError('injecting random faults; to test piped manifests, use `kabuki chaos run -`\n')
+  return chaosRun(options)
+}
+
+/** If a file cannot be read, the options decide which kind of run reports that. */
+async function kindOf([file, ...others]: readonly string[], isGiven: (option: string) => boolean): Promise<RunKind> {
+  if (file === undefined) return 'random'
+  const { holdsManifests } = await import('./application-manifests.js')
+  const hasScenarioOption = optionsByKind.manifests.some(
+    name => isGiven(name) && ![...reportOptions, ...optionsByKind.random].includes(name)
+  )
+  return others.length > 0 || (holdsManifests(file) ?? hasScenarioOption) ? 'manifests' : 'experiment'
+}
+
+function describeMisplacement(kind: RunKind, option: string): string {
+  if (kind === 'experiment') return 'cannot be used with an experiment file, which defines its own faults and checks'
+  if (kind === 'manifests') return 'does not apply to the standard scenarios: to change more, edit the files of --save'
+  if (optionsByKind.experiment.includes(option)) return 'only applies to an experiment: pass an experiment file'
+  return 'only applies to manifests: pass a file, a folder, or - for standard input'
 }

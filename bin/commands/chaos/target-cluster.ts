@@ -1,7 +1,7 @@
 // Finds or starts the cluster that `kabuki chaos run` injects faults into.
 
-import type { TargetCluster } from '../../../lib/chaos/runner/index.js'
-import { Cluster, type ClusterOptions, handleControlRequest } from '../../../lib/cluster/index.js'
+import type { ClusterControls, TargetCluster } from '../../../lib/chaos/runner/index.js'
+import { advanceClockInSteps, Cluster, type ClusterOptions, handleControlRequest } from '../../../lib/cluster/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../../lib/io/control/node/index.js'
 import { writeError } from '../../output.js'
 
@@ -32,4 +32,15 @@ export async function startTarget(options: ClusterOptions): Promise<TargetCluste
     throw error
   })
   return { call: call => handleControlRequest(cluster, call), stop: () => cluster.stop() }
+}
+
+export function controlsOf(target: TargetCluster, signal: AbortSignal): ClusterControls {
+  const control = (method: string, params: object): Promise<unknown> => target.call({ method, params })
+  const advanceClock = (byMs: number) =>
+    advanceClockInSteps(
+      params => control('clock', params),
+      byMs,
+      () => !signal.aborted
+    )
+  return { signal, control, advanceClock }
 }

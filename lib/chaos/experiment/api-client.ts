@@ -28,6 +28,7 @@ interface ApiResourceList {
 
 const coreGroup: Group = { name: '', versions: [], preferredVersion: { version: 'v1' } }
 const readTimeoutMs = 3_000
+const listAllTimeoutMs = 30_000
 const writeTimeoutMs = 10_000
 /** How long to wait for an unknown kind, because a kind is served only a moment after its CRD was applied. */
 const newKindTimeoutMs = 3_000
@@ -66,6 +67,10 @@ export class ExperimentApiClient {
     return this.#served.some(({ aliases }) => aliases.includes(resource))
   }
 
+  servesGroup(name: string): boolean {
+    return this.#served.some(({ group }) => group === name)
+  }
+
   /** Throws `ExperimentRunError` if the cluster has no such resource. */
   *resolveResource({ resource, path }: Pick<ObjectSelection, 'resource' | 'path'>): Task<Resource> {
     for (const deadlineMs = this.#host.nowMs() + newKindTimeoutMs; ; yield* this.discover(true)) {
@@ -87,6 +92,15 @@ export class ExperimentApiClient {
     if (!list.ok) return list
     const items = list.value.items.map(item => ({ ...item, kind: resource.kind }))
     return { ok: true, value: { items, revision: list.value.metadata.resourceVersion } }
+  }
+
+  /** Lists a resource in all namespaces. Throws `ExperimentRunError` if the API keeps failing. */
+  *listAll<T>(resource: string): Task<T[]> {
+    for (const deadlineMs = this.#host.nowMs() + listAllTimeoutMs; ; yield* sleep(this.#host, retryMs)) {
+      const list = yield* this.list(selectAll(resource))
+      if (list.ok) return list.value.items as T[]
+      if (this.#host.nowMs() >= deadlineMs) throw new ExperimentRunError(describeApiError(list.error))
+    }
   }
 
   /** Applies an object like `kubectl apply --server-side --force-conflicts --validate=strict`. */

@@ -1,6 +1,7 @@
 // Calls a Service or the API at a steady rate, without waiting for earlier calls, and counts the responses.
 
 import { faultKindOf } from '../../faults/index.js'
+import type { FailedServiceCall } from '../diagnosis/index.js'
 import {
   failedCall,
   inFlightCallsMax,
@@ -34,10 +35,14 @@ export interface ProberRunState {
   isFinished(): boolean
 }
 
+const failedCallsMax = 20_000
+
 export class ExperimentProber {
   readonly probe: ProbeWithBounds
   readonly stats: OutageTracker
   readonly samples: SampleRecorder
+  /** A diagnosis sets this to an empty list, which then collects the failed calls. */
+  failedCalls: Omit<FailedServiceCall, 'probe' | 'service'>[] | undefined
   readonly #host: ExperimentHost
   readonly #activeDisruptions = new Map<Disruption, (endedMs: number) => void>()
   /** How many of the disruptions have been recorded in the statistics. */
@@ -104,6 +109,8 @@ export class ExperimentProber {
         call.response = call.task.next().value ?? undefined
         if (call.response === undefined) continue
         const { isAnswered, why, tookMs = atMs - call.atMs } = call.response
+        if (!isAnswered && (this.failedCalls?.length ?? 0) < failedCallsMax)
+          this.failedCalls?.push({ atMs: call.atMs, untilMs: atMs, why, node: call.response.node })
         this.samples.add({ atMs: call.atMs, tookMs, outcome: isAnswered ? 'succeeded' : 'failed', detail: why })
       }
       // A call is attributed to a fault when the call is recorded, so the faults must be recorded first.

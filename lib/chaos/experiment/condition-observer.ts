@@ -18,6 +18,8 @@ import {
   type ObjectSelection
 } from './expected-condition.js'
 
+type Evaluate = (items: readonly ConditionItem[]) => ConditionResult
+
 const pollIntervalMs = 100
 /** Watches are short, so that a watch on an unresponsive apiserver is soon replaced. */
 const watchSeconds = 1
@@ -54,9 +56,14 @@ export class ConditionObserver {
   *always(condition: ExperimentCondition, isFinished: () => boolean): Task<Task<ConditionResult>> {
     const { of: selection } = condition
     if ('parts' in selection) return this.#poll(condition, isFinished)
+    return yield* this.follow(selection, items => evaluateCondition(condition, items), isFinished)
+  }
+
+  /** Like `always`, but passes the selected objects to `evaluate` at first and after every change. */
+  *follow(selection: ObjectSelection, evaluate: Evaluate, isFinished: () => boolean): Task<Task<ConditionResult>> {
     const first = yield* this.#client.list(selection)
     if (!first.ok) throw new ExperimentRunError(describeApiError(first.error), selection.path)
-    return this.#watchChanges(condition, selection, first, isFinished)
+    return this.#watchChanges(evaluate, selection, first, isFinished)
   }
 
   *#poll(condition: ExperimentCondition, isFinished: () => boolean): Task<ConditionResult> {
@@ -67,7 +74,7 @@ export class ConditionObserver {
   }
 
   *#watchChanges(
-    condition: ExperimentCondition,
+    evaluate: Evaluate,
     selection: ObjectSelection,
     first: ApiResult<ListedObjects>,
     isFinished: () => boolean
@@ -85,7 +92,7 @@ export class ConditionObserver {
         }
         items = new Map(list.value.items.map(item => [objectKey(item.metadata), item]))
         revision = list.value.revision
-        result = evaluateCondition(condition, list.value.items)
+        result = evaluate(list.value.items)
       }
       const wasFinished = isFinished()
       const query = { watch: true, resourceVersion: revision, allowWatchBookmarks: true, timeoutSeconds: watchSeconds }
@@ -95,7 +102,7 @@ export class ConditionObserver {
         if (type === 'DELETED') items.delete(objectKey(object.metadata))
         else items.set(objectKey(object.metadata), object)
         changes++
-        result = evaluateCondition(condition, [...items.values()])
+        result = evaluate([...items.values()])
       })
       while (!watch.done && result.holds) yield
       if (watch.value?.ok === false && isExpired(watch.value.error)) revision = ''

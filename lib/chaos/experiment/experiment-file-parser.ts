@@ -35,6 +35,8 @@ export function readExperiment(file: string, text: string, load: FileLoader): Ex
     seed: fields.has('seed') ? fields.whole('seed', 0, { min: 0, max: 2 ** 32 - 1 }) : undefined,
     cluster: fields.has('cluster') ? readCluster(fields.map('cluster')) : undefined,
     manifests: reader.manifests(fields, 'manifests'),
+    readyWithinMs: readDuration(fields, 'readyWithin') ?? withinMsDefault,
+    diagnose: fields.flag('diagnose', false),
     probes: readMapList(fields, 'probes', probesMax).map(readProbeWithBounds),
     workload: fields.has('workload') || fields.names.includes('workload') ? readWorkload(fields.map('workload')) : undefined,
     always: readMapList(fields, 'always', assertionsMax).map(readAssertion),
@@ -50,14 +52,27 @@ export function readExperiment(file: string, text: string, load: FileLoader): Ex
   const { seed = experiment.cluster?.seed } = experiment
   if (seed !== (experiment.cluster?.seed ?? seed)) fields.fault('seed', 'differs from the seed in `cluster`: remove one')
   if (fields.faults.length === 0) return { ...experiment, seed }
+  throw invalidFields(file, fields, lineOf)
+}
+
+/** Validates a file that holds a workload's fields, or an experiment that has a `workload`. Returns those fields. */
+export function readWorkloadFile(file: string, text: string): object {
+  const document = parseDocument(file, text, 'a workload must be a map with `image`, `check`, `write` and `read`')
+  const root = new ConfigReader(document)
+  readWorkload('workload' in document ? root.map('workload') : root)
+  if (root.faults.length > 0) throw invalidFields(file, root, path => nearestLine(lineNumbersByPath(text), path))
+  return 'workload' in document ? (document.workload as object) : document
+}
+
+function invalidFields(file: string, fields: ConfigReader, lineOf: Experiment['lineOf']): ExperimentError {
   const problems = fields.faults.map(message => ({ fault: message, line: lineOf(message) })).sort((a, b) => a.line - b.line)
   const listed = problems.slice(0, problemsShownMax).map(({ fault: message, line }) => `${file}:${line}: ${message}`)
-  throw new ExperimentError(
+  return new ExperimentError(
     [...listed, ...(problems.length > listed.length ? [`and ${problems.length - listed.length} more`] : [])].join('\n')
   )
 }
 
-function parseDocument(file: string, text: string): object {
+function parseDocument(file: string, text: string, expectation = 'an experiment must be a map with at least `steps`'): object {
   let document: unknown
   try {
     document = readSettings(text)
@@ -67,7 +82,7 @@ function parseDocument(file: string, text: string): object {
     const [, cause] = invisibleYamlMistakes.find(([pattern]) => pattern.test(sourceLine)) ?? []
     throw new ExperimentError(`${file}${line === undefined ? '' : `:${line}`}: ${cause ?? parserMessage}`)
   }
-  if (!isMap(document)) throw new ExperimentError(`${file}:1: an experiment must be a map with at least \`steps\``)
+  if (!isMap(document)) throw new ExperimentError(`${file}:1: ${expectation}`)
   if (document.kind === undefined) return document
   throw new ExperimentError(`${file}:1: this is a Kubernetes object: name it under \`manifests\` in an experiment`)
 }

@@ -21,6 +21,10 @@ export interface Experiment {
   /** If true, the report has a `timeline` for the HTML page. */
   readonly recordsTimeline?: boolean
   readonly manifests: readonly Manifest[]
+  /** How long each workload of the manifests may take to become healthy. */
+  readonly readyWithinMs: number
+  /** If true, the run names the causes of failed calls, and fails if the manifests could avoid one. */
+  readonly diagnose: boolean
   readonly probes: readonly ProbeWithBounds[]
   readonly workload: DataWorkload | undefined
   readonly always: readonly ExperimentAssertion[]
@@ -127,12 +131,14 @@ export class ExperimentError extends Error {}
 export const formatProblemAt = ({ file, lineOf }: Pick<Experiment, 'file' | 'lineOf'>, path: string, message: string): string =>
   `${file}:${lineOf(path)}: ${path}: ${message}`
 
-/** The size limit for the experiment file, and for each file of manifests. */
+/** The size limit for the experiment file. */
 export const fileBytesMax = 1 << 20
+/** The size limit for each file of manifests. A chart with its CRDs has a few megabytes. */
+export const manifestBytesMax = 16 << 20
 export const stepsMax = 200
 export const depthMax = 4
 export const objectsMax = 1_000
-export const probesMax = 10
+export const probesMax = 50
 /** The limit on the number of conditions in each of `always` and `eventually`. */
 export const assertionsMax = 20
 export const durationMsMax = 3_600_000

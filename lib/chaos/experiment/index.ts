@@ -1,6 +1,7 @@
 // Chaos experiments that are written in a file: the parser, the runner for both threads and the simulator, and the
 // report. This folder does no I/O.
 
+export { describeApiError, ExperimentApiClient } from './api-client.js'
 export { rejectHostAccess, rejectUnsimulatedOptions } from './cluster-field-parser.js'
 export type {
   ApiCall,
@@ -10,6 +11,7 @@ export type {
   PendingResult,
   RunningCommand
 } from './cluster-interface.js'
+export { awaitResult, sleep, type Task } from './cluster-interface.js'
 export type { ClusterOptionName } from './cluster-options.js'
 export {
   type ExperimentProgress,
@@ -17,10 +19,22 @@ export {
   type SubmittedExperiment,
   seedDefault
 } from './dashboard-submitted-experiment.js'
-export { type Experiment, ExperimentError, fileBytesMax, formatProblemAt, type ProbeWithBounds } from './experiment.js'
-export { readExperiment } from './experiment-file-parser.js'
+export { describeUnhealthyPods } from './diagnosis-recorder.js'
+export {
+  durationMsMax,
+  type Experiment,
+  ExperimentError,
+  fileBytesMax,
+  formatProblemAt,
+  manifestBytesMax,
+  objectsMax,
+  type ProbeWithBounds,
+  probesMax
+} from './experiment.js'
+export { readExperiment, readWorkloadFile } from './experiment-file-parser.js'
 export { renderHtmlReport } from './html-report.js'
 export { formatJunitReport } from './junit.js'
+export { checkReadiness } from './preparation.js'
 export { readProbeFlag } from './probe-parser.js'
 export { checkProbeBounds, type ExperimentCheck, type ExperimentReport, rejectedReport, reportLines } from './report.js'
 export { adaptToSharedCluster } from './reuse-dashboard-cluster.js'

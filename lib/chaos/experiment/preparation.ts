@@ -23,7 +23,6 @@ export interface ExperimentContext {
   readonly workload: WorkloadRunner | undefined
 }
 
-const readyTimeoutMs = 60_000
 const probeReadyTimeoutMs = 20_000
 const awaitedKinds = ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'Pod']
 
@@ -42,12 +41,16 @@ export function* prepare(experiment: Experiment, context: ExperimentContext): Ta
   }
   yield* checkNames(experiment, context)
   for (const manifest of experiment.manifests.filter(({ object }) => awaitedKinds.includes(object.kind))) {
-    const { holds, text } = yield* observer.pollUntil(() => checkReadiness(client, manifest), true, readyTimeoutMs)
-    if (!holds) throw new ExperimentRunError(`not ready after ${formatDuration(readyTimeoutMs)}: ${text}`, manifest.path)
+    const { holds, text } = yield* observer.pollUntil(() => checkReadiness(client, manifest), true, experiment.readyWithinMs)
+    if (!holds) throw new ExperimentRunError(`not ready after ${formatDuration(experiment.readyWithinMs)}: ${text}`, manifest.path)
   }
   yield* checkTargets(context.host, earlySteps, true)
   for (const prober of probers) {
-    const { holds, text } = yield* observer.pollUntil(() => checkProbeResponds(prober), true, probeReadyTimeoutMs)
+    const { holds, text } = yield* observer.pollUntil(
+      () => checkProbeResponds(prober),
+      true,
+      Math.max(probeReadyTimeoutMs, experiment.readyWithinMs / 3)
+    )
     if (!holds) throw new ExperimentRunError(`the probe fails before any fault is injected: ${text}`, `${prober.probe.path}.call`)
   }
   yield* context.workload?.prepare() ?? []
@@ -102,7 +105,7 @@ function* checkNames({ steps: groups, always, eventually }: Experiment, { object
   }
 }
 
-function* checkReadiness(client: ExperimentApiClient, { object: { kind, metadata }, path }: Manifest): Task<ConditionResult> {
+export function* checkReadiness(client: ExperimentApiClient, { object: { kind, metadata }, path }: Manifest): Task<ConditionResult> {
   const name: ObjectSelection = {
     path,
     resource: kind.toLowerCase(),

@@ -23,14 +23,15 @@ const isPod = (call: string): boolean => /^pods?\//.test(call)
  * Parses `service/web`, or a YAML map such as `{ call: service/db, protocol: tcp }`. For invalid input, it returns a
  * string that describes what was expected.
  */
-export function readProbeFlag(text: string): (ProbeWithBounds & { readonly call: Probe }) | string {
+export function readProbeFlag(text: string): (ProbeWithBounds & { readonly call: Probe; readonly fields: object }) | string {
   const plain = text.startsWith('{') ? undefined : parseServiceProbe(text)
   if (typeof plain === 'string') return plain
   try {
-    const fields = new ConfigReader(plain === undefined ? readSettings(text) : { call: text })
+    const written = plain === undefined ? readSettings(text) : { call: text }
+    const fields = new ConfigReader(written)
     const { call, ...probe } = readProbeWithBounds(fields)
     if (fields.faults.length > 0) return `a valid probe (${fields.faults[0]})`
-    return typeof call === 'string' ? 'a Service or a pod; --check tests the API' : { ...probe, call }
+    return typeof call === 'string' ? 'a Service or a pod; --check tests the API' : { ...probe, call, fields: written as object }
   } catch (error) {
     return `a YAML map (${(error as Error).message})`
   }
@@ -80,7 +81,11 @@ function readLatency(fields: ConfigReader, timeoutMs: number): ProbeWithBounds['
 function readCall(fields: ConfigReader, text: string): Probe {
   const isPodProbe = isPod(text)
   const target = isPodProbe ? parsePodProbe(text) : parseServiceProbe(text)
-  const options = { ...optionalText(fields, 'node'), ...(isPodProbe ? readCommand(fields) : readRequest(fields)) }
+  const options = {
+    ...optionalText(fields, 'node'),
+    ...(isPodProbe ? readCommand(fields) : readRequest(fields)),
+    ...(!isPodProbe && !fields.flag('dns', true) && { skipsDns: true })
+  }
   if (typeof target === 'string') {
     fields.fault('call', `must be ${isPodProbe || text.startsWith('service/') ? target : 'service/NAME, pod/NAME, api/read or api/write'}`)
     return { text, namespace: '', name: '', path: '/' }

@@ -3,6 +3,7 @@
 import { warningLine } from '../../faults/index.js'
 import { formatCount, formatDuration, wrapText } from '../../runtime/std/index.js'
 import { formatProbeReport, type ProbeReport } from '../probe/index.js'
+import type { ExperimentDiagnosis } from './diagnosis-recorder.js'
 import type { ProbeWithBounds } from './experiment.js'
 import type { Timeline } from './timeline.js'
 import { formatBounds, isBounded, isWithin } from './value-parsers.js'
@@ -22,6 +23,8 @@ export interface ExperimentReport {
   readonly probes: readonly (ProbeReport & { readonly name: string })[]
   /** This is present if the experiment has a workload, and the run reached its final read. */
   readonly workload?: WorkloadReport
+  /** This is present if the experiment sets `diagnose`, and the run reached its end. */
+  readonly diagnosis?: ExperimentDiagnosis
   /** The data for the HTML page, which `-o json` omits. */
   readonly timeline?: Timeline
   readonly notes: readonly string[]
@@ -33,7 +36,7 @@ export interface ExperimentReport {
 }
 
 export interface ExperimentCheck {
-  readonly group: 'step' | 'always' | 'eventually' | 'probe' | 'workload'
+  readonly group: 'step' | 'always' | 'eventually' | 'probe' | 'workload' | 'diagnosis'
   readonly name: string
   readonly line: number
   readonly result: 'passed' | 'failed' | 'skipped'
@@ -75,7 +78,14 @@ export function checkProbeBounds(probe: ProbeWithBounds, line: number, probeRepo
 }
 
 const marks = { passed: 'ok', failed: 'FAILED', skipped: 'skipped' } as const
-const headings = { step: 'Steps', always: 'Always', eventually: 'In the end', probe: 'Probes', workload: 'Workload' } as const
+const headings = {
+  step: 'Steps',
+  always: 'Always',
+  eventually: 'In the end',
+  probe: 'Probes',
+  workload: 'Workload',
+  diagnosis: 'Diagnosis'
+} as const
 const markWidth = 9
 const shownTookMsMin = 200
 

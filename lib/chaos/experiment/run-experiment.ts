@@ -13,6 +13,7 @@ import { ExperimentProber, probeObject } from './availability-prober.js'
 import { type ExperimentHost, ExperimentRunError, runConcurrently, sleep, type Task } from './cluster-interface.js'
 import { ConditionObserver } from './condition-observer.js'
 import { hasChecks, hasFaultsWithoutProbes, nothingCheckedMessage } from './detect-experiment-without-checks.js'
+import { DiagnosisRecorder } from './diagnosis-recorder.js'
 import { type ConditionResult, isHealthy } from './expected-condition.js'
 import {
   type Experiment,
@@ -40,6 +41,7 @@ const catchUpTimeoutMs = 30_000
  */
 const statusLagMs = 2_000
 const recoveryCheck: ExperimentElement = { path: '', name: 'the workloads that were healthy are healthy again' }
+const diagnosisCheck: ExperimentElement = { path: 'diagnose', name: 'the manifests avoid every outage that they can' }
 
 const simulatorCommandMessage = 'no outside program can reach the simulator: remove --sim, or use the steps apply, patch, delete and drain'
 
@@ -54,6 +56,13 @@ export function rejectWorkload(experiment: Experiment, reason: string): void {
   if (experiment.workload !== undefined) throw new ExperimentError(formatProblemAt(experiment, experiment.workload.path, reason))
 }
 
+/** Ends the run without a verdict if the task fails. */
+function* requireSuccess(task: Task<ConditionResult>): Task<boolean> {
+  const { holds, text } = yield* task
+  if (!holds) throw new ExperimentRunError(text)
+  return true
+}
+
 export class ExperimentRun {
   /** The current activity, for the progress line. */
   activity = 'preparing'
@@ -62,6 +71,7 @@ export class ExperimentRun {
   readonly #experiment: Experiment
   readonly #context: ExperimentContext
   readonly #checks: Map<ExperimentElement, ExperimentCheck>
+  readonly #recorder: DiagnosisRecorder | undefined
   readonly #task: Task<void>
   #startedMs: number | undefined
   #faults: readonly FaultRecord[] | undefined
@@ -77,6 +87,7 @@ export class ExperimentRun {
     const probers = experiment.probes.map(probe => new ExperimentProber(host, probe))
     const workload = experiment.workload && new WorkloadRunner(host, client, experiment.workload)
     this.#context = { host, objects: client, observer, executor: new StepExecutor(host, client, observer, workload), probers, workload }
+    this.#recorder = experiment.diagnose ? new DiagnosisRecorder(this.#context) : undefined
     this.#experiment = experiment
     const { steps, always, eventually, lineOf } = experiment
     const skipped = (group: ExperimentCheck['group'], all: readonly ExperimentElement[]): [ExperimentElement, ExperimentCheck][] =>
@@ -88,6 +99,7 @@ export class ExperimentRun {
       ...skipped('step', flattenSteps(steps)),
       ...skipped('always', always),
       ...skipped('eventually', [...eventually, recoveryCheck]),
+      ...skipped('diagnosis', experiment.diagnose ? [diagnosisCheck] : []),
       ...skipped('workload', experiment.workload ? [experiment.workload] : [])
     ])
     this.#task = this.#run(seed)
@@ -154,6 +166,7 @@ export class ExperimentRun {
       checks,
       probes,
       ...(workload && { workload }),
+      ...(this.#recorder?.diagnosis && { diagnosis: this.#recorder.diagnosis }),
       ...(timeline && this.#experiment.recordsTimeline === true && { timeline }),
       notes,
       warnings,
@@ -204,6 +217,8 @@ export class ExperimentRun {
     const assertions: Task<boolean>[] = []
     for (const assertion of this.#experiment.always)
       assertions.push(this.#recordCheck(assertion, this.#withCatchUpTimeout(yield* observer.always(assertion.condition, isFinished))))
+    if (this.#recorder !== undefined)
+      assertions.push(requireSuccess(this.#withCatchUpTimeout(yield* this.#recorder.follow(() => this.#elapsedMs(), isFinished))))
     this.#startedMs = host.nowMs()
     const runState = { startedMs: this.#startedMs, disruptions: executor.disruptions, isFinished }
     yield* runConcurrently([
@@ -212,6 +227,7 @@ export class ExperimentRun {
       ...(this.#context.workload ? [this.#context.workload.run(isFinished)] : []),
       this.#runStepsAndFinalChecks(healthy)
     ])
+    if (this.#recorder !== undefined) yield* this.#recordCheck(diagnosisCheck, this.#recorder.check(this.#startedMs))
   }
 
   *#runStepsAndFinalChecks(healthy: ReadonlySet<unknown>): Task<boolean> {

@@ -22,6 +22,12 @@ interface Injection {
 /** A step that may cause an outage. Only a fault has a response from the host. */
 export type Disruption = Injection | { readonly step: ActionStep; readonly atMs: number; readonly response?: never; isFinished: boolean }
 
+export interface StepPeriod extends FaultPeriod {
+  readonly step: ActionStep
+  /** What a fault hit. */
+  readonly targets: readonly string[]
+}
+
 const evictEveryMs = 500
 const uncordonTimeoutMs = 30_000
 const passed = (text = ''): ConditionResult => ({ holds: true, text })
@@ -43,7 +49,7 @@ export class StepExecutor {
   readonly #observer: ConditionObserver
   readonly #workload: WorkloadRunner | undefined
   /** The finished steps that changed the cluster without a fault, on the host's clock. */
-  readonly #changes: FaultPeriod[] = []
+  readonly #changes: StepPeriod[] = []
   readonly #cordoned = new Set<string>()
   #endedFaults: readonly FaultRecord[] = []
 
@@ -68,7 +74,7 @@ export class StepExecutor {
   }
 
   /** Returns the faults and other disruptive steps in order, with times from `startedMs`. Call it after `heal`. */
-  periods(startedMs: number): FaultPeriod[] {
+  periods(startedMs: number): StepPeriod[] {
     const ended = [...this.#endedFaults]
     // The file can reuse an ID, so each record is matched once, starting with the newest.
     const faults = this.injections.toReversed().flatMap(({ step, description, atMs, response }) => {
@@ -77,7 +83,8 @@ export class StepExecutor {
       const [record] = index < 0 ? [] : ended.splice(index, 1)
       const lastedMs = record?.endedMs === undefined ? (step.fault.forMs ?? 0) : record.endedMs - record.sinceMs
       const isIsolation = ['partition', 'cut'].includes(step.fault.action) && step.fault.targets.length === 1
-      return [{ description, atMs, untilMs: atMs + lastedMs, ...(isIsolation && { isolated: response.value.targets }) }]
+      const { targets } = response.value
+      return [{ step, targets, description, atMs, untilMs: atMs + lastedMs, ...(isIsolation && { isolated: targets }) }]
     })
     return [...faults, ...this.#changes]
       .map(period => ({ ...period, atMs: period.atMs - startedMs, untilMs: period.untilMs - startedMs }))
@@ -92,7 +99,7 @@ export class StepExecutor {
     if (['sleep', 'wait', 'awaitWrites', 'expect'].includes(step.verb)) return result
     this.lastActionMs = this.#host.nowMs()
     if (step.verb !== 'fault' && step.verb !== 'clock')
-      this.#changes.push({ description: `the step "${step.name}"`, atMs: disruption.atMs, untilMs: this.lastActionMs })
+      this.#changes.push({ step, targets: [], description: `the step "${step.name}"`, atMs: disruption.atMs, untilMs: this.lastActionMs })
     return result
   }
 

@@ -13,6 +13,8 @@ export interface Probe {
   readonly path: string
   /** With `tcp`, the probe only opens a connection. By default it sends an HTTP request. */
   readonly protocol?: 'tcp'
+  /** If true, the probe takes the address from the API instead of DNS, as a load balancer does. */
+  readonly skipsDns?: boolean
   readonly command?: readonly string[]
   readonly container?: string
   /**

@@ -6,7 +6,7 @@ import { clusterDomain } from '../../kubernetes/kinds/index.js'
 import { ask, type Failure, type Flow, type Ref } from '../../runtime/actor/index.js'
 import type { Random } from '../../runtime/std/index.js'
 import { failedCall, nonHttpStatus, type Probe, type ProbeCallResult, probeTimeoutMs, timedOutCall } from './availability-probe.js'
-import { noEndpointMessage, noServiceMessage, readyAddresses, type ServiceView } from './probed-service-lookup.js'
+import { isHeadless, noEndpointMessage, noServiceMessage, readyAddresses, type ServiceView } from './probed-service-lookup.js'
 
 export type ClientSockets = Ref<Pick<SocketsProtocol, 'dial' | 'fetch' | 'exchange'>>
 
@@ -29,10 +29,9 @@ export function* callService(client: Client, probe: Probe, port: number, view: S
     failedCall(view.service === undefined ? noServiceMessage : readyAddresses(view).length === 0 ? noEndpointMessage : reason)
   const connectionFailure = ({ code }: Failure): ProbeCallResult =>
     code === 'ETIMEDOUT' || code === 'timeout' ? timedOutCall(timeoutMs) : failWithCause(`the connection failed (${code})`)
-  const type = view.service?.spec.ipFamilies?.[0] === 'IPv6' ? 'AAAA' : 'A'
-  const lookup = yield* new StubResolver(sockets, from, [client.nameServer]).lookup({ name, type })
+  const lookup = probe.skipsDns === true ? addressesFromApi(view) : yield* lookUp(client, name, view)
   if (lookup === undefined) return { ...timedOutCall(timeoutMs), why: 'DNS does not respond' }
-  const addresses = lookup.records.flatMap(record => ('address' in record ? [record.address] : []))
+  const { addresses } = lookup
   const address = addresses[Math.floor(client.random() * addresses.length)]
   if (address === undefined) return failWithCause(`DNS has no address for it (${lookup.status})`)
   client.onResolved()
@@ -55,6 +54,24 @@ export function* callService(client: Client, probe: Probe, port: number, view: S
   if (response.error.code === 'ECONNRESET' && probe.baseline === undefined)
     return failWithCause('the server closed the connection: if it does not speak HTTP, set `protocol: tcp`')
   return response.error.code.startsWith('HPE_') ? evaluateResponse(probe, nonHttpStatus, '') : connectionFailure(response.error)
+}
+
+interface Lookup {
+  readonly status: string
+  readonly addresses: readonly string[]
+}
+
+const addressesFromApi = (view: ServiceView): Lookup => ({
+  status: '',
+  addresses: isHeadless(view.service) ? readyAddresses(view) : [view.service?.spec.clusterIP ?? []].flat()
+})
+
+function* lookUp({ sockets, address, nameServer }: Client, name: string, { service }: ServiceView): Flow<Lookup | undefined> {
+  const type = service?.spec.ipFamilies?.[0] === 'IPv6' ? 'AAAA' : 'A'
+  const response = yield* new StubResolver(sockets, address, [nameServer]).lookup({ name, type })
+  return (
+    response && { status: response.status, addresses: response.records.flatMap(record => ('address' in record ? [record.address] : [])) }
+  )
 }
 
 function evaluateResponse({ statuses, baseline, body }: Probe, status: number, text: string): ProbeCallResult {

@@ -112,7 +112,7 @@ export class SimulatedCalls {
     cluster: SimulatedView
   ): ProbeCallResult {
     const { timeoutMs = probeTimeoutMs } = probe
-    const lookupMs = this.#roundTripMs(cluster.route(node, 'dns'), resendMs.lookup, timeoutMs)
+    const lookupMs = probe.skipsDns === true ? 0 : this.#roundTripMs(cluster.route(node, 'dns'), resendMs.lookup, timeoutMs)
     if (lookupMs > timeoutMs) return timedOutCall(timeoutMs, 'answer from DNS')
     let lastFailure = failedCall(noEndpointMessage)
     for (const [index, pod] of endpoints.entries()) {

@@ -15,42 +15,64 @@ import {
   ExperimentRun,
   type PendingResult,
   type RunningCommand,
+  type Task,
   tickMs
 } from '../experiment/index.js'
 import { ApiConnection } from './api-connection.js'
 import { readAdminCredentials } from './credentials.js'
 
-export interface LiveExperimentOptions {
-  readonly seed: number
+export interface ClusterControls {
   /** The working directory for shell commands. If it is absent, the experiment cannot run commands. */
   readonly directory?: string
   readonly signal: AbortSignal
   control(method: string, params: object): Promise<unknown>
   advanceClock(byMs: number): Promise<unknown>
+}
+
+export interface LiveExperimentOptions extends ClusterControls {
+  readonly seed: number
   onProgress(activity: string, checks: readonly ExperimentCheck[]): void
 }
 
 /** How many trailing characters of a command's output are kept. */
 const outputLengthMax = 4_096
 
-export async function runOnThreads(experiment: Experiment, options: LiveExperimentOptions): Promise<ExperimentReport> {
+export const runOnThreads = (experiment: Experiment, options: LiveExperimentOptions): Promise<ExperimentReport> =>
+  withHost(options, async host => {
+    const run = new ExperimentRun(experiment, host, options.seed)
+    for (let activity = ''; run.tick(); await sleep(tickMs)) {
+      if (options.signal.aborted) run.interrupt()
+      if (run.activity !== activity) options.onProgress(run.activity, run.checks)
+      activity = run.activity
+    }
+    return run.report as ExperimentReport
+  })
+
+/** Runs a task that needs no cleanup. An interruption rejects the promise. */
+export const runTaskOnThreads = <R>(start: (host: ExperimentHost) => Task<R>, controls: ClusterControls): Promise<R> =>
+  withHost(controls, async host => {
+    for (const task = start(host); !controls.signal.aborted; await sleep(tickMs)) {
+      const next = task.next()
+      if (next.done === true) return next.value
+    }
+    throw new Error('interrupted before the verdict')
+  })
+
+async function withHost<R>(options: ClusterControls, use: (host: ExperimentHost) => Promise<R>): Promise<R> {
   const status = (await options.control('status', {})) as ClusterStatus
   // The load balancer routes each connection to a single apiserver, so we open as many connections as there are
   // apiservers and use them in turn.
   const connections = status.actors
     .filter(({ actor }) => actor === 'apiserver')
     .map(() => new ApiConnection(readAdminCredentials(status), 'HTTP/2'))
-  const run = new ExperimentRun(experiment, createHost(connections, status.kubeconfig, options), options.seed)
-  for (let activity = ''; run.tick(); await sleep(tickMs)) {
-    if (options.signal.aborted) run.interrupt()
-    if (run.activity !== activity) options.onProgress(run.activity, run.checks)
-    activity = run.activity
+  try {
+    return await use(createHost(connections, status.kubeconfig, options))
+  } finally {
+    for (const connection of connections) connection.close()
   }
-  for (const connection of connections) connection.close()
-  return run.report as ExperimentReport
 }
 
-function createHost(connections: readonly ApiConnection[], kubeconfig: string, options: LiveExperimentOptions): ExperimentHost {
+function createHost(connections: readonly ApiConnection[], kubeconfig: string, options: ClusterControls): ExperimentHost {
   const { control, advanceClock, directory } = options
   let calls = 0
   const nextConnection = (): ApiConnection => connections[calls++ % connections.length] as ApiConnection

@@ -176,7 +176,7 @@ function verdictOf({ result, checks, tookMs }: ExperimentReport): string {
 }
 
 const resultIcons = { passed: '✓', failed: '✕', skipped: '○' } as const
-const groupPrefixes = { step: '', always: 'always: ', eventually: 'eventually: ', probe: '', workload: '' } as const
+const groupPrefixes = { step: '', always: 'always: ', eventually: 'eventually: ', probe: '', workload: '', diagnosis: '' } as const
 
 function CheckLine({
   check: { group, name, line, result, detail },

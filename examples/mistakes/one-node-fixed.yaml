@@ -1,0 +1,24 @@
+# Each replica runs on its own node.
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - { topologyKey: kubernetes.io/hostname, labelSelector: { matchLabels: { app: web } } }
+      containers:
+        - name: web
+          image: nginx
+          readinessProbe: { httpGet: { port: 80 }, initialDelaySeconds: 2, periodSeconds: 2 }
+          lifecycle: { preStop: { sleep: { seconds: 1 } } }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ port: 80 }] }

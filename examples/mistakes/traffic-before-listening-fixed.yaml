@@ -1,0 +1,21 @@
+# The readiness probe keeps traffic away until the server listens.
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: web
+          image: nginx
+          command: [sh, -c, "sleep 3; exec nginx -g 'daemon off;'"]
+          readinessProbe: { httpGet: { port: 80 }, initialDelaySeconds: 2, periodSeconds: 2 }
+          lifecycle: { preStop: { sleep: { seconds: 1 } } }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ port: 80 }] }

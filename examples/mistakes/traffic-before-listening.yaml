@@ -1,0 +1,20 @@
+# The server needs three seconds to start, but the pod is ready at once.
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: web
+          image: nginx
+          command: [sh, -c, "sleep 3; exec nginx -g 'daemon off;'"]
+          lifecycle: { preStop: { sleep: { seconds: 1 } } }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ port: 80 }] }

@@ -1,0 +1,37 @@
+// The causes that a diagnosis can name.
+
+export interface Cause {
+  readonly id: AvoidableCauseId | keyof typeof costs
+  /** True if other manifests could avoid it. Only such a cause fails a run. */
+  readonly isAvoidable: boolean
+  /** The object to change, such as `deployment/web`. It is empty for a cost of Kubernetes. */
+  readonly subject: string
+  readonly text: string
+}
+
+type AvoidableCauseId =
+  | 'one-replica'
+  | 'one-node'
+  | 'budget-blocks-drain'
+  | 'traffic-before-listening'
+  | 'liveness-probe'
+  | 'startup-probe'
+  | 'rollout-stops-all'
+  | 'no-controller'
+  | 'container-exits'
+  | 'no-ready-pod'
+  | 'unexplained'
+
+const costs = {
+  'node-detection': 'A Service sends calls to the pods of a lost node until Kubernetes notices the loss.',
+  'endpoint-update': 'A Service sends calls to a pod that has stopped until its endpoint is removed.',
+  'client-node': 'A client fails while its own node is lost, and until that node has its Service rules again.',
+  'network-split': 'Kubernetes does not notice that nodes cannot reach each other, so calls between them fail.',
+  'cluster-restart': 'Nothing responds while all nodes restart.',
+  'dns-outage': 'Calls that need a name lookup fail while DNS is down.',
+  'unready-addresses': 'A Service with publishNotReadyAddresses also sends calls to pods that are not ready.'
+}
+
+export const avoidable = (id: AvoidableCauseId, subject: string, text: string): Cause => ({ id, isAvoidable: true, subject, text })
+
+export const cost = (id: keyof typeof costs): Cause => ({ id, isAvoidable: false, subject: '', text: costs[id] })

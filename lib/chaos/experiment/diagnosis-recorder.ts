@@ -1,0 +1,106 @@
+// Records what `diagnose: true` needs during a run, and then asks lib/chaos/diagnosis for the causes.
+
+import { healthOf } from '../../kubernetes/health/index.js'
+import type { Event, Pod, PodDisruptionBudget, Service } from '../../kubernetes/kinds/index.js'
+import { formatCount } from '../../runtime/std/index.js'
+import type { TracedObject } from '../../runtime/trace/index.js'
+import { type Diagnosis, diagnose, type Incident, PodHistories } from '../diagnosis/index.js'
+import { type ExperimentApiClient, selectAll } from './api-client.js'
+import type { ExperimentProber } from './availability-prober.js'
+import { ExperimentRunError, type Task } from './cluster-interface.js'
+import { type ConditionResult, isHealthy } from './expected-condition.js'
+import type { ExperimentContext } from './preparation.js'
+import type { StepPeriod } from './step-executor.js'
+
+export interface ExperimentDiagnosis extends Diagnosis {
+  /** Describes some of the pods that were unhealthy at the end. */
+  readonly unhealthyPods: readonly string[]
+}
+
+const listedPodsMax = 3
+/** These faults make their whole target unavailable. */
+const lossActions = ['kill', 'crash', 'pause', 'partition', 'cut', 'terminate']
+
+export class DiagnosisRecorder {
+  diagnosis: ExperimentDiagnosis | undefined
+  readonly #context: ExperimentContext
+  readonly #pods = new PodHistories()
+
+  constructor(context: ExperimentContext) {
+    this.#context = context
+    for (const prober of context.probers) prober.failedCalls = []
+  }
+
+  /** Lists the pods, and returns a task that records their changes until the run has finished. */
+  follow(elapsedMs: () => number, isFinished: () => boolean): Task<Task<ConditionResult>> {
+    const record = (pods: readonly object[]): ConditionResult => ({
+      holds: this.#pods.record(this.#pods.isEmpty ? -1 : elapsedMs(), pods as readonly Pod[]),
+      text: 'the pods changed too often for a diagnosis'
+    })
+    return this.#context.observer.follow(selectAll('pods'), record, isFinished)
+  }
+
+  /** Call this after the faults are healed and the last call has ended. */
+  *check(startedMs: number): Task<ConditionResult> {
+    const { objects: client, executor, probers } = this.#context
+    const nodes = (yield* client.listAll<TracedObject>('nodes')).map(({ metadata }) => metadata.name)
+    const services = yield* client.listAll<Service>('services')
+    const serviceOf = ({ probe: { call } }: ExperimentProber): Service | undefined =>
+      typeof call === 'string' || call.command !== undefined
+        ? undefined
+        : services.find(({ metadata }) => metadata.name === call.name && metadata.namespace === call.namespace)
+    const applicationProbers = probers.filter(({ probe }) => typeof probe.call !== 'string')
+    if (applicationProbers.some(({ stats, failedCalls = [] }) => stats.report().answered + failedCalls.length < stats.report().calls))
+      throw new ExperimentRunError('too many calls failed for a diagnosis: shorten the run, or raise `every`', 'diagnose')
+    const diagnosis = diagnose({
+      incidents: executor.periods(startedMs).flatMap(period => toIncident(period, nodes) ?? []),
+      failedCalls: applicationProbers.flatMap(prober =>
+        (prober.failedCalls ?? []).map(call => ({ ...call, probe: prober.probe.name, service: serviceOf(prober) }))
+      ),
+      pods: this.#pods.all,
+      services: [...new Set(probers.flatMap(prober => serviceOf(prober) ?? []))],
+      budgets: yield* client.listAll<PodDisruptionBudget>('poddisruptionbudgets'),
+      events: yield* client.listAll<Event>('events.')
+    })
+    this.diagnosis = { ...diagnosis, unhealthyPods: yield* describeUnhealthyPods(client) }
+    return checkDiagnosis(diagnosis)
+  }
+}
+
+/** Lists the avoidable causes first. */
+function checkDiagnosis({ causes }: Diagnosis): ConditionResult {
+  const lines = causes
+    .toSorted((a, b) => Number(b.isAvoidable) - Number(a.isAvoidable))
+    .map(
+      ({ isAvoidable, text, failedCalls }) =>
+        `${isAvoidable ? 'Avoidable' : 'Unavoidable'}, ${formatCount(failedCalls, 'failed call')}: ${text}`
+    )
+  return { holds: causes.every(({ isAvoidable }) => !isAvoidable), text: lines.join('\n') }
+}
+
+function toIncident({ step, targets, atMs, untilMs }: StepPeriod, nodes: readonly string[]): Incident | undefined {
+  const incident = (kind: Incident['kind'], names: readonly string[] = []): Incident => ({ kind, atMs, untilMs, targets: names })
+  if (step.verb === 'drain') return incident('drain', [step.node])
+  if (step.verb === 'delete') return incident('pod', [`${step.object.namespace}/${step.object.name}`])
+  if (step.verb === 'patch' && /^no(des?)?$/.test(step.object.resource)) return undefined
+  if (step.verb !== 'fault') return incident('change')
+  if (!lossActions.includes(step.fault.action)) return undefined
+  if (step.fault.targets.length > 1) return incident('split')
+  const hitNodes = nodes.filter(node => targets.includes(node))
+  if (hitNodes.length > 0) return incident(hitNodes.length === nodes.length ? 'cluster' : 'node', hitNodes)
+  if (targets.includes('root/dns')) return incident('dns')
+  const pods = targets.filter(target => target.startsWith('pod/')).map(target => target.slice('pod/'.length))
+  const keys = pods.map(pod => (pod.includes('/') ? pod : `default/${pod}`))
+  return keys.length === 0 ? undefined : incident('pod', keys)
+}
+
+/** Returns a line for each of the first unhealthy pods, with its latest warning. */
+export function* describeUnhealthyPods(client: ExperimentApiClient): Task<string[]> {
+  const pods = (yield* client.listAll<TracedObject>('pods')).filter(pod => !isHealthy(pod) && pod.metadata.deletionTimestamp === undefined)
+  const events = pods.length === 0 ? [] : yield* client.listAll<Event>('events.')
+  return pods.slice(0, listedPodsMax).map(pod => {
+    const { level, text, reason } = healthOf(pod)
+    const warning = events.findLast(({ type, involvedObject }) => type === 'Warning' && involvedObject.uid === pod.metadata.uid)
+    return [`pod/${pod.metadata.name}`, text, (level === 'bad' && reason) || warning?.message].filter(Boolean).join(': ')
+  })
+}

@@ -1,0 +1,67 @@
+// Finds out by trial how a Service can be probed. An HTTP request shows more than a TCP connection, and `/` shows more than
+// a health check, so they are tried in that order.
+
+import type { Pod, Service, ServicePort } from '../../kubernetes/kinds/index.js'
+import { formatDuration } from '../../runtime/std/index.js'
+import { serviceName } from '../diagnosis/index.js'
+import { awaitResult, type ExperimentHost, sleep, type Task } from '../experiment/index.js'
+import { type ProbeCallResult, parseServiceProbe } from '../probe/index.js'
+
+const timeoutMs = 2_000
+const retryMs = 300
+/** A pod without a readiness probe is ready before it listens. */
+const listenWithinMs = 45_000
+/** A server may respond with errors until the Services that it calls are up. */
+const serverErrorMs = 10_000
+
+/** Returns the probe's fields, or undefined if the Service has no TCP port. Throws an Error if no port responds. */
+export function* chooseProbe(host: ExperimentHost, service: Service, backend: Pod): Task<object | undefined> {
+  const ports = (service.spec.ports ?? [])
+    .filter(({ protocol = 'TCP' }) => protocol === 'TCP')
+    .sort((a, b) => Number(isForMetrics(a)) - Number(isForMetrics(b)))
+  if (ports.length === 0) return undefined
+  for (const deadlineMs = host.nowMs() + listenWithinMs; ; yield* sleep(host, retryMs)) {
+    let reason = ''
+    for (const port of ports) {
+      const targetPort = portNumberOf(backend, port.targetPort ?? port.port)
+      const address = `${serviceName(service)}:${service.spec.clusterIP === 'None' ? (targetPort ?? port.port) : port.port}`
+      const { isAnswered, why } = yield* call(host, address, { protocol: 'tcp' })
+      reason ||= why
+      if (!isAnswered) continue
+      const path = yield* choosePath(host, address, ['/', ...readinessPaths(backend, targetPort)])
+      return { call: address + (path ?? ''), ...(path === undefined && { protocol: 'tcp' }), timeout: `${timeoutMs / 1_000}s` }
+    }
+    if (host.nowMs() >= deadlineMs)
+      throw new Error(
+        `${serviceName(service)} does not respond after ${formatDuration(listenWithinMs)} without faults: ${reason}. Check its targetPort.`
+      )
+  }
+}
+
+const isForMetrics = ({ name = '' }: ServicePort): boolean => name.includes('metrics')
+
+const portNumberOf = ({ spec }: Pod, port: number | string): number | undefined =>
+  typeof port === 'number' ? port : spec.containers.flatMap(({ ports }) => ports ?? []).find(({ name }) => name === port)?.containerPort
+
+const readinessPaths = (pod: Pod, port: number | undefined): string[] =>
+  pod.spec.containers
+    .flatMap(({ readinessProbe }) => readinessProbe?.httpGet ?? [])
+    .filter(request => portNumberOf(pod, request.port) === port)
+    .map(({ path = '/' }) => path.replace(/^\/?/, '/'))
+
+function* choosePath(host: ExperimentHost, address: string, paths: readonly string[]): Task<string | undefined> {
+  for (const path of paths)
+    for (const deadlineMs = host.nowMs() + serverErrorMs; host.nowMs() < deadlineMs; yield* sleep(host, retryMs)) {
+      const { status = 0, why } = yield* call(host, address + path)
+      // A TLS server responds to plain HTTP with 400.
+      if (status >= 200 && (status < 400 || (status > 400 && path === paths.at(-1)))) return path
+      if (!/status 5|ECONNREFUSED/.test(why)) break
+    }
+  return undefined
+}
+
+function* call(host: ExperimentHost, text: string, options: { readonly protocol?: 'tcp' } = {}): Task<ProbeCallResult> {
+  const probe = parseServiceProbe(text)
+  if (typeof probe === 'string') return { isAnswered: false, why: `${text} cannot be probed` }
+  return yield* awaitResult(host.probe({ ...probe, ...options, timeoutMs }))
+}

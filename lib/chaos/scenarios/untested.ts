@@ -1,0 +1,51 @@
+// Says what the standard scenarios leave untested for an application.
+
+import { firstNames } from '../../runtime/std/index.js'
+import { type Application, imagesOf, nodeGraceSeconds, type ScenarioSettings } from './application.js'
+import { type Scenario, scenarios } from './catalogue.js'
+import { canRollOut, dnsOutageMs, livenessMs, nodeLossMs, seconds } from './steps.js'
+
+const listedNamesMax = 5
+
+export function untestedWarnings(
+  { workloads, probes, budgets }: Application,
+  settings: ScenarioSettings,
+  selected: readonly Scenario[],
+  isSimulated: (image: string) => boolean
+): string[] {
+  const ran = (...names: string[]): boolean => selected.some(({ name }) => names.includes(name))
+  const about = (names: readonly string[], text: (list: string) => string): string | false =>
+    names.length > 0 && text(firstNames(names, listedNamesMax))
+  const images = settings.runtime === 'runc' ? [] : imagesOf(workloads)
+  const warnings = [
+    about(
+      images.filter(isSimulated),
+      list =>
+        `These images were only simulated: ${list}. Their code did not run and their probes always passed, so their startup, shutdown, dependencies and data are untested. Add --runtime runc.`
+    ),
+    about(
+      images.filter(image => !isSimulated(image)),
+      list => `Stand-ins imitated ${list}. The real programs start, stop and fail over differently. Add --runtime runc.`
+    ),
+    about(
+      probes.flatMap(probe => ('call' in probe && 'protocol' in probe && probe.protocol === 'tcp' ? String(probe.call) : [])),
+      list => `Calls to ${list} only opened a TCP connection, and checked no response.`
+    ),
+    settings.workload === undefined && 'No data was checked. Add --workload.',
+    ran('node-dies', 'partition') &&
+      `A lost node was noticed after ${nodeGraceSeconds}s and returned ${seconds(nodeLossMs(settings))} later (--for). By default, Kubernetes notices it after 50s, and replaces its pods five minutes later.`,
+    ran('drain') &&
+      budgets.length === 0 &&
+      'Each drain waited for the application to recover. Without a PodDisruptionBudget, a real upgrade does not.',
+    ran('rollout') &&
+      about(
+        workloads.filter(workload => !canRollOut(workload)).map(({ kind, metadata }) => `${kind.toLowerCase()}/${metadata.name}`),
+        list => `The rollout left out what does not roll out by itself: ${list}.`
+      ),
+    ran('dns-down') &&
+      dnsOutageMs(workloads, settings) < livenessMs(workloads) &&
+      `DNS returned before the slowest liveness probe could fail. Add --for ${livenessMs(workloads) / 1_000}s.`,
+    selected.length < scenarios.length && 'Only the chosen scenarios ran.'
+  ]
+  return warnings.filter(warning => warning !== false)
+}

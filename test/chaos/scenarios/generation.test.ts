@@ -1,0 +1,100 @@
+// Tests how manifests become the experiments of the standard scenarios, and how their reports are combined.
+
+import { readFileSync } from 'node:fs'
+import t from 'tap'
+import { readExperiment, readWorkloadFile, rejectedReport } from '../../../lib/chaos/experiment/index.js'
+import {
+  formatScenarioFile,
+  mayBeOverloaded,
+  prepareManifests,
+  scenarioResultOf,
+  scenarios,
+  scenariosReportOf,
+  untestedWarnings
+} from '../../../lib/chaos/scenarios/index.js'
+import { readDocuments } from '../../../lib/kubernetes/yaml/index.js'
+
+const settings = { runtime: 'stand-in', seed: 1, probes: [] }
+const textOf = name => readFileSync(`examples/mistakes/${name}.yaml`, 'utf8')
+
+function applicationOf(name) {
+  const manifests = readDocuments(textOf(name)).map(object => ({ ...object, metadata: { ...object.metadata, namespace: 'shop' } }))
+  const ofKind = kind => manifests.filter(object => object.kind === kind)
+  return {
+    manifests,
+    workloads: ofKind('Deployment'),
+    services: ofKind('Service'),
+    budgets: [],
+    probes: [{ call: 'service/web' }],
+    startupMs: 0
+  }
+}
+
+function experimentsOf(name, more = {}) {
+  const texts = scenarios.map(scenario => [scenario.name, formatScenarioFile(scenario, applicationOf(name), { ...settings, ...more })])
+  return Object.fromEntries(texts.filter(([, text]) => text).map(([file, text]) => [file, readExperiment(file, text, () => textOf(name))]))
+}
+
+t.test('every scenario is a valid experiment, and a workload reaches each unchanged', async t => {
+  t.equal(Object.keys(experimentsOf('one-replica')).length, 7)
+  const workload = { image: 'x', check: 'set', write: 'put "$VALUE" # a: {b}\nsync', read: 'no' }
+  const experiments = Object.values(experimentsOf('one-replica', { workload }))
+  t.equal(experiments.length, 8)
+  for (const experiment of experiments) t.hasStrict(experiment, { diagnose: true, workload })
+  t.strictSame(readWorkloadFile('w', JSON.stringify({ workload, steps: [] })), workload)
+  t.throws(() => readWorkloadFile('w', JSON.stringify({ ...workload, wirte: 1 })), /w:1: wirte/)
+})
+
+t.test('a rollout gets a spare node only if pods cannot share one', async t => {
+  t.equal(experimentsOf('one-node').rollout.cluster.nodes, 3)
+  t.equal(experimentsOf('one-node-fixed').rollout.cluster.nodes, 4)
+  t.equal(experimentsOf('one-node-fixed', { nodes: 2 }).rollout.cluster.nodes, 2)
+})
+
+t.test('DNS stays down until the liveness probe could fail, or the report says that it did not', async t => {
+  t.equal(experimentsOf('liveness-probe')['dns-down'].steps[1].fault.forMs, 17_000)
+  const warnings = untestedWarnings(applicationOf('liveness-probe'), { ...settings, faultMs: 5_000 }, scenarios, () => true).join('\n')
+  t.match(warnings, /Add --for 17s/)
+  t.match(warnings, /only simulated: nginx/)
+})
+
+t.test("a chart's output is installed as Helm would install it", async t => {
+  const [deployment, service] = applicationOf('one-replica').manifests
+  const hook = name => ({ apiVersion: 'batch/v1', kind: 'Job', metadata: { name, namespace: null, annotations: { 'helm.sh/hook': name } } })
+  const scaleTargetRef = { kind: 'Deployment', name: 'web' }
+  const autoscaler = { kind: 'HorizontalPodAutoscaler', metadata: deployment.metadata, spec: { minReplicas: 3, scaleTargetRef } }
+  const prepared = prepareManifests([deployment, hook('test'), hook('pre-delete'), hook('post-install'), service, autoscaler], () => true)
+  t.strictSame(
+    prepared.map(({ kind, metadata }) => `${kind} ${metadata.name}`),
+    ['Namespace shop', 'Service web', 'HorizontalPodAutoscaler web', 'Deployment web', 'Job post-install']
+  )
+  t.hasStrict(prepared[3].spec, { replicas: 3, template: { spec: { containers: [{ ports: [{ containerPort: 80 }] }] } } })
+})
+
+const undecided = rejectedReport({ file: 'x', host: 'threads', seed: 1 }, 'no cluster')
+const failed = (id, text, warnings = []) => ({
+  ...{ ...undecided, result: 'failed', errors: [], warnings },
+  diagnosis: { causes: [{ id, text, subject: 'web', isAvoidable: true, failedCalls: 2 }] }
+})
+
+t.test('a scenario without a verdict prevents a pass, and a cause is listed once', async t => {
+  const combine = (...reports) =>
+    scenariosReportOf({
+      scenarios: reports.map((report, index) => scenarioResultOf(`s${index}`, report)),
+      startupCauses: [],
+      warnings: [],
+      errors: []
+    })
+  t.hasStrict(combine({ ...undecided, result: 'passed', errors: [] }, undecided), { result: 'error', errors: ['s1: no cluster'] })
+  t.hasStrict(combine(failed('one-node', ''), undecided, failed('one-node', '')), {
+    result: 'failed',
+    causes: [{ failedCalls: 4, scenarios: ['s0', 's2'] }]
+  })
+})
+
+t.test('only timeouts on a busy machine make a scenario run again', async t => {
+  const busy = ['because this machine is too busy']
+  t.ok(mayBeOverloaded(failed('unexplained', 'no answer within 2000 ms', busy)))
+  t.notOk(mayBeOverloaded(failed('unexplained', 'no answer within 2000 ms')))
+  t.notOk(mayBeOverloaded(failed('unexplained', 'it answered with the status 502', busy)))
+})
