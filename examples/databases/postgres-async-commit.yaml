@@ -1,5 +1,5 @@
 # This experiment fails. The commits since the last flush of the log are lost.
-# A long wal_writer_delay makes that certain even with a few writes a second.
+# With the default wal_writer_delay of 200ms, these few writes would often all survive.
 # Run `sh image.sh | npx kabuki image load` once, and then `npx kabuki chaos run postgres-async-commit.yaml`.
 question: Does PostgreSQL with synchronous_commit=off keep its commits at a power loss?
 cluster: { runtime: runc, nodes: 2, stores: 1 }

@@ -34,8 +34,10 @@ const passed = (text = ''): ConditionResult => ({ holds: true, text })
 const toConditionResult = (response: ApiResult<unknown>): ConditionResult =>
   response.ok ? passed() : { holds: false, text: describeApiError(response.error) }
 
+const isPowerLoss = (fault: Fault): boolean => fault.action === 'kill' && fault.power === true
+
 function describeInjection(fault: Fault, targets: readonly string[]): string {
-  if (fault.action === 'kill' && fault.power === true) return `the power loss of ${targets[0]}`
+  if (isPowerLoss(fault)) return `the power loss of ${targets[0]}`
   if (['partition', 'kill', 'pause', 'crash', 'shutdown'].includes(fault.action)) return `the ${fault.action} of ${targets.join(' from ')}`
   return `\`${formatFault(fault)}\``
 }
@@ -84,7 +86,8 @@ export class StepExecutor {
       const lastedMs = record?.endedMs === undefined ? (step.fault.forMs ?? 0) : record.endedMs - record.sinceMs
       const isIsolation = ['partition', 'cut'].includes(step.fault.action) && step.fault.targets.length === 1
       const { targets } = response.value
-      return [{ step, targets, description, atMs, untilMs: atMs + lastedMs, ...(isIsolation && { isolated: targets }) }]
+      const traits = { isPowerLoss: isPowerLoss(step.fault), ...(isIsolation && { isolated: targets }) }
+      return [{ step, targets, description, atMs, untilMs: atMs + lastedMs, ...traits }]
     })
     return [...faults, ...this.#changes]
       .map(period => ({ ...period, atMs: period.atMs - startedMs, untilMs: period.untilMs - startedMs }))

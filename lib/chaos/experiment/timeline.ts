@@ -11,6 +11,7 @@ export interface FaultPeriod {
   readonly description: string
   readonly atMs: number
   readonly untilMs: number
+  readonly isPowerLoss?: boolean
   /** The machines or pods that the fault cut off from all others. */
   readonly isolated?: readonly string[]
 }

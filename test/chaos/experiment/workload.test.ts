@@ -29,7 +29,7 @@ type Script = (call: Call) => string | object | false
 const store = ({ stored, value }: Call, result: string | object) => stored.push(value) > 0 && result
 
 function run(
-  { write, read, stored = [], isolated }: { isolated?: string[]; write?: Script; read?: Script; stored?: string[] },
+  { write, read, stored = [], ...period }: { isPowerLoss?: boolean; isolated?: string[]; write?: Script; read?: Script; stored?: string[] },
   fields = {}
 ) {
   const { workload } = parse(fileOf(fields))
@@ -52,7 +52,7 @@ function run(
   for (const _ of runner.prepare()) nowMs += 50
   startedMs = nowMs
   for (const _ of runner.run(() => nowMs >= startedMs + endMs)) nowMs += 50
-  return runner.check(startedMs, [{ ...fault, isolated }]).report
+  return runner.check(startedMs, [{ ...fault, ...period }]).report
 }
 
 function outcome(...args: Parameters<typeof run>): string {
@@ -136,6 +136,10 @@ t.test('a pass warns if no client reached the isolated side of a partition', asy
     /split brain/
   )
   for (const name of ['worker-1', 'control-0']) t.match(outcome({ isolated: [name] }), passed)
+})
+
+t.test('a pass warns that one power loss can miss a short delay in syncing', async t => {
+  t.match(outcome({ isPowerLoss: true }), /^passed.*\n.*by chance/)
 })
 
 t.test('commands that cannot show a loss are rejected before the first step', async t => {

@@ -215,6 +215,10 @@ function coverageWarnings(run: RecordedRun): string[] {
       untilMs - atMs >= lastingFaultMsMin && !run.history.some(({ invokedMs, returnedMs }) => invokedMs <= untilMs && returnedMs >= atMs)
   )
   if (missed !== undefined) warnings.push(`no operation ran during ${missed.description}: lower \`every\``)
+  if (run.faults.filter(({ isPowerLoss }) => isPowerLoss).length === 1)
+    warnings.push(
+      'a database that syncs late, but several times a second, can pass one power loss by chance: repeat the fault, and lower `every`'
+    )
   const unreached = run.faults.find(fault => isIsolatedFromClients(fault, run.history))
   if (unreached !== undefined)
     warnings.push(
