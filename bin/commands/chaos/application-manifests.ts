@@ -30,7 +30,8 @@ export async function readApplicationManifests(sources: readonly string[]): Prom
     const stats = source === '-' ? undefined : statSync(source, { throwIfNoEntry: false })
     const isFolder = stats?.isDirectory() === true || /^kustomization/i.test(path.basename(source))
     for (const file of isFolder ? readManifestFiles('manifests', source, rejectKustomization, () => undefined) : [await readStream(source)])
-      for (const object of file.objects) {
+      for (const written of file.objects) {
+        const object = withName(written, objects.length)
         if (!isManifest(object)) throw new Error(`${file.path}: every object needs apiVersion, kind and metadata.name`)
         if (objects.push(object) > objectsMax) throw new Error(`the manifests have more than ${objectsMax} objects: test a part of them`)
       }
@@ -38,6 +39,12 @@ export async function readApplicationManifests(sources: readonly string[]): Prom
   if (objects.length === 0) throw new Error(`there are no manifests in ${sources.map(describeSource).join(', ')}`)
   return objects
 }
+
+/** Objects are applied, which needs a name. Helm's hooks often have only a `generateName`. */
+const withName = (object: unknown, index: number): unknown =>
+  isMap(object) && isMap(object.metadata) && typeof object.metadata.generateName === 'string'
+    ? { ...object, metadata: { name: `${object.metadata.generateName}${index}`, ...object.metadata } }
+    : object
 
 export const describeSource = (source: string): string => (source === '-' ? 'standard input' : source)
 

@@ -104,9 +104,7 @@ async function run(command: Command, files: readonly string[], options: ChaosRun
 async function kindOf([file, ...others]: readonly string[], isGiven: (option: string) => boolean): Promise<RunKind> {
   if (file === undefined) return 'random'
   const { holdsManifests } = await import('./application-manifests.js')
-  const hasScenarioOption = optionsByKind.manifests.some(
-    name => isGiven(name) && ![...reportOptions, ...optionsByKind.random].includes(name)
-  )
+  const hasScenarioOption = optionsByKind.manifests.some(name => isGiven(name) && !reportOptions.includes(name))
   return others.length > 0 || (holdsManifests(file) ?? hasScenarioOption) ? 'manifests' : 'experiment'
 }
 

@@ -39,17 +39,24 @@ interface Period {
 
 export function createCallExplainer(observations: Observations): (call: FailedServiceCall) => Cause | undefined {
   const { incidents, services } = observations
+  const costs = incidents.flatMap(incident => incidentCostPeriods(observations, incident))
+  // A DNS outage excuses failed lookups, but not a container that exits because of them.
+  const isOfDns = ({ cause }: Period): boolean => cause.id === 'dns-outage'
+  const dnsOutages = costs.filter(isOfDns)
   const early = [
     ...incidents.flatMap(incident => totalLossPeriods(observations, incident)),
     ...services.flatMap(service => probeRestartPeriods(observations, service)),
-    ...incidents.flatMap(incident => incidentCostPeriods(observations, incident)),
-    ...stopPeriods(observations, quickPropagationMs)
+    ...costs.filter(period => !isOfDns(period)),
+    ...stopPeriods(observations.pods, quickPropagationMs)
   ]
-  const late = stopPeriods(observations, propagationMs)
+  const late = services.flatMap(service =>
+    stopPeriods(podsOf(observations, service), propagationMs).map(period => ({ ...period, service }))
+  )
   return call =>
     findCause(early, call) ??
     explainUnreadyAddress(observations, call) ??
     explainExit(observations, call) ??
+    findCause(dnsOutages, call) ??
     explainEarlyTraffic(observations, call, false) ??
     findCause(late, call) ??
     explainEarlyTraffic(observations, call, true)
@@ -67,7 +74,7 @@ function totalLossPeriods(observations: Observations, incident: Incident): Perio
     if (cause === undefined) return []
     const untilMs = settledMs(observations, incident) + propagationMs
     const isBack = backendsAt(observations, service, untilMs).length > 0
-    return { atMs: incident.atMs, untilMs: isBack ? untilMs : nextIncidentMs(observations, incident), cause, service }
+    return { atMs: incident.atMs, untilMs: isBack || !cause.isAvoidable ? untilMs : nextIncidentMs(observations, incident), cause, service }
   })
 }
 
@@ -114,7 +121,7 @@ function incidentCostPeriods(observations: Observations, incident: Incident): Pe
 }
 
 /** A pod gets its signal while its endpoint is still being removed. The probe's warning suggests a preStop hook. */
-const stopPeriods = ({ pods }: Observations, forMs: number): Period[] =>
+const stopPeriods = (pods: readonly PodHistory[], forMs: number): Period[] =>
   pods
     .filter(({ pod }) => pod.spec.containers.some(({ lifecycle }) => lifecycle?.preStop?.sleep === undefined))
     .flatMap(history => timesOfEntering(history, 'terminating'))

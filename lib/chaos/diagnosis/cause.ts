@@ -29,6 +29,7 @@ const costs = {
   'network-split': 'Kubernetes does not notice that nodes cannot reach each other, so calls between them fail.',
   'cluster-restart': 'Nothing responds while all nodes restart.',
   'dns-outage': 'Calls that need a name lookup fail while DNS is down.',
+  'single-pod-service': 'A Service that selects one of several replicas, such as a primary, fails with that pod.',
   'unready-addresses': 'A Service with publishNotReadyAddresses also sends calls to pods that are not ready.'
 }
 

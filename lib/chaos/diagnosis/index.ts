@@ -2,5 +2,5 @@
 // folder does no I/O.
 
 export { type DiagnosedCause, type Diagnosis, diagnose } from './diagnose.js'
-export { type FailedServiceCall, type Incident, isSelectedBy, type Observations, PodHistories, serviceName } from './observations.js'
+export { type FailedServiceCall, type Incident, isSelectedBy, PodHistories, serviceName } from './observations.js'
 export { findProbeRestarts } from './pod-causes.js'

@@ -3,7 +3,7 @@
 
 import type { Event, Pod, Service } from '../../kubernetes/kinds/index.js'
 import { controllerOf, matchesLabels, selectorOf } from '../../kubernetes/object/index.js'
-import { avoidable, type Cause } from './cause.js'
+import { avoidable, type Cause, cost } from './cause.js'
 import {
   backendsAt,
   type Incident,
@@ -26,6 +26,9 @@ export function explainTotalLoss(observations: Observations, incident: Incident,
   const [first] = backends
   if (first === undefined || !isTotalLoss(observations, incident, service, backends)) return undefined
   const [workload, name] = [workloadName(first.pod), serviceName(service)]
+  const isReadySibling = (other: PodHistory): boolean =>
+    other !== first && workloadName(other.pod) === workload && stateAt(other, incident.atMs)?.phase === 'ready'
+  if (backends.length === 1 && observations.pods.some(isReadySibling)) return cost('single-pod-service')
   const isRollout = incident.kind === 'change'
   // A Deployment can roll out even one replica without a gap.
   if (isRollout && (backends.length > 1 || workload.startsWith('deployment/')))
@@ -41,6 +44,12 @@ export function explainTotalLoss(observations: Observations, incident: Incident,
       `${name} has only one replica of ${workload} behind it. Run at least two, on different nodes.`
     )
   if (incident.kind === 'pod' || backends.some(({ pod }) => pod.spec.nodeName !== first.pod.spec.nodeName)) return undefined
+  if (new Set(backendsAt(observations, service, 0).map(({ pod }) => pod.spec.nodeName)).size > 1)
+    return avoidable(
+      'one-node',
+      workload,
+      `An earlier step moved all replicas of ${workload} to one node. Add a PodDisruptionBudget, so that a drain takes one at a time.`
+    )
   const { nodeSelector, affinity, volumes } = first.pod.spec
   const suspects = [
     ...(nodeSelector === undefined ? [] : ['nodeSelector']),
@@ -93,9 +102,14 @@ export function findDrainMistakes({ pods, budgets }: Observations, drain: Incide
       .filter(({ spec }) => matchesLabels(selectorOf(spec.selector), pod.metadata.labels ?? {}))
       .map(({ metadata }) => qualifiedName('PodDisruptionBudget', metadata.name, metadata.namespace))
     if (names[0] === undefined || controller === 'DaemonSet') return []
+    const wasEvicted = (other: PodHistory): boolean =>
+      workloadName(other.pod) === workload && timesOfEntering(other, 'terminating').length > 0
+    const reason = drained.some(wasEvicted)
+      ? `an evicted pod of ${workload} got no ready replacement. Let its pods run on other nodes`
+      : `it lets no pod of ${workload} be evicted. Set maxUnavailable: 1, or add replicas`
     const text =
       names.length === 1
-        ? `${names[0]} blocks the drain, because it lets no pod of ${workload} be evicted. Set maxUnavailable: 1, or add replicas.`
+        ? `${names[0]} blocks the drain, because ${reason}.`
         : `${names.join(' and ')} block the drain, because a pod with several budgets cannot be evicted. Keep one for ${workload}.`
     return avoidable('budget-blocks-drain', names[0], text)
   })

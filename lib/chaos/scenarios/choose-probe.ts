@@ -7,7 +7,7 @@ import { serviceName } from '../diagnosis/index.js'
 import { awaitResult, type ExperimentHost, sleep, type Task } from '../experiment/index.js'
 import { type ProbeCallResult, parseServiceProbe } from '../probe/index.js'
 
-const timeoutMs = 2_000
+const timeoutMs = 3_000
 const retryMs = 300
 /** A pod without a readiness probe is ready before it listens. */
 const listenWithinMs = 45_000
@@ -15,10 +15,9 @@ const listenWithinMs = 45_000
 const serverErrorMs = 10_000
 
 /** Returns the probe's fields, or undefined if the Service has no TCP port. Throws an Error if no port responds. */
-export function* chooseProbe(host: ExperimentHost, service: Service, backend: Pod): Task<object | undefined> {
-  const ports = (service.spec.ports ?? [])
-    .filter(({ protocol = 'TCP' }) => protocol === 'TCP')
-    .sort((a, b) => Number(isForMetrics(a)) - Number(isForMetrics(b)))
+export function* chooseProbe(host: ExperimentHost, service: Service, backend: Pod, warnings: string[]): Task<object | undefined> {
+  const tcpPorts = (service.spec.ports ?? []).filter(({ protocol = 'TCP' }) => protocol === 'TCP')
+  const ports = tcpPorts.every(isForMetrics) ? tcpPorts : tcpPorts.filter(port => !isForMetrics(port))
   if (ports.length === 0) return undefined
   for (const deadlineMs = host.nowMs() + listenWithinMs; ; yield* sleep(host, retryMs)) {
     let reason = ''
@@ -29,6 +28,9 @@ export function* chooseProbe(host: ExperimentHost, service: Service, backend: Po
       reason ||= why
       if (!isAnswered) continue
       const path = yield* choosePath(host, address, ['/', ...readinessPaths(backend, targetPort)])
+      const rootFailure = path === '/' ? '' : (yield* call(host, address)).why
+      if (rootFailure.includes('status 5')) warnings.push(`${address}/ failed even without faults: ${rootFailure}.`)
+      if (port !== ports[0]) warnings.push(`The first port of ${serviceName(service)} failed even without faults: ${reason}.`)
       return { call: address + (path ?? ''), ...(path === undefined && { protocol: 'tcp' }), timeout: `${timeoutMs / 1_000}s` }
     }
     if (host.nowMs() >= deadlineMs)

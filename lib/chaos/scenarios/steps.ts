@@ -12,7 +12,7 @@ export interface StepContext extends Omit<Application, 'probes'>, Omit<ScenarioS
 }
 
 /** Real programs need time to fail over, whereas stand-ins only need to be called a few more times. */
-const faultMsDefault = { 'stand-in': 4_000, runc: 20_000 }
+const faultMsDefault = { 'stand-in': 6_000, runc: 20_000 }
 const dnsOutageMsMax = 60_000
 /** This covers the first three crash back-offs for real programs, and the first two for stand-ins. */
 const recoveryMsMin = { 'stand-in': 45_000, runc: 120_000 }
@@ -23,7 +23,12 @@ const statusLag = { wait: '2s' }
 export const seconds = (ms: number): string => `${Math.ceil(Math.min(ms, durationMsMax) / 1_000)}s`
 
 const namespaceOf = ({ metadata: { namespace } }: Workload): object => (namespace === 'default' ? {} : { namespace })
-const nameOf = ({ kind, metadata }: Workload): string => `${kind.toLowerCase()}/${metadata.name}`
+const labelsOf = (workload: Workload) => templateOf(workload).metadata?.labels ?? {}
+const selectorOf = (workload: Workload): string =>
+  Object.entries(labelsOf(workload))
+    .map(([key, value]) => `${key}=${value}`)
+    .join(',')
+export const nameOf = ({ kind, metadata }: Pick<Workload, 'kind' | 'metadata'>): string => `${kind.toLowerCase()}/${metadata.name}`
 const distinct = (steps: readonly object[]): object[] => [...new Map(steps.map(step => [JSON.stringify(step), step])).values()]
 const recoveryMs = ({ runtime, startupMs }: StepContext): number => recoveryMsMin[runtime] + 2 * startupMs
 
@@ -42,7 +47,6 @@ function awaitRecovery(context: StepContext, workloads = context.workloads): obj
 
 /** Workloads behind the same Service take turns, because they may be each other's replicas. */
 export function killPods(context: StepContext): object[] {
-  const labelsOf = (workload: Workload) => templateOf(workload).metadata?.labels ?? {}
   const shareService = (...pair: Workload[]): boolean =>
     context.services.some(service => pair.every(workload => isSelectedBy(service, workload.metadata.namespace, labelsOf(workload))))
   const turns: Workload[][] = []
@@ -53,8 +57,7 @@ export function killPods(context: StepContext): object[] {
   }
   const kill = (workload: Workload): object => {
     const { namespace, name } = workload.metadata
-    const selector = Object.entries(labelsOf(workload)).map(([key, value]) => `${key}=${value}`)
-    return { fault: { action: 'kill', targets: [`pod/${namespace}/${workload.kind === 'Pod' ? name : selector.join(',')}`], pick: 1 } }
+    return { fault: { action: 'kill', targets: [`pod/${namespace}/${workload.kind === 'Pod' ? name : selectorOf(workload)}`], pick: 1 } }
   }
   return turns.flatMap(turn => [...turn.map(kill), ...awaitRecovery(context)])
 }
@@ -148,11 +151,13 @@ export function stopDns(context: StepContext): object[] {
 }
 
 export function restartEverything(context: StepContext): object[] {
+  const podsOf = (workload: Workload): object =>
+    workload.kind === 'Pod' ? { get: nameOf(workload) } : { get: 'pods', selector: selectorOf(workload) }
   const staleStatus = { condition: 'Ready', where: { 'status.containerStatuses[0].restartCount': 0 }, count: 0 }
   return [
     { fault: { action: 'kill', targets: [['control-0', ...context.nodes].join(',')], power: true, for: '2s' } },
     { wait: '2s' },
-    ...distinct(context.workloads.map(workload => ({ wait: { get: 'pods', ...namespaceOf(workload), ...staleStatus } }))),
+    ...distinct(context.workloads.map(workload => ({ wait: { ...podsOf(workload), ...namespaceOf(workload), ...staleStatus } }))),
     ...awaitRecovery(context)
   ]
 }

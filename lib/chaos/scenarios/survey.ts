@@ -24,6 +24,8 @@ export interface SurveyResult {
   readonly warnings: readonly string[]
 }
 
+const standInProbeWarning =
+  'The probe ran against a stand-in, which lacks many paths and commands of the real image. Confirm it with --runtime runc.'
 const pollMs = 300
 /** A pod that its probe has restarted this often is not going to start. */
 const probeRestartsMax = 2
@@ -45,7 +47,7 @@ export function* surveyApplication(host: ExperimentHost, objects: readonly ApiOb
     if (!response.ok) throw new Error(`${object.kind} ${object.metadata.name}: ${describeApiError(response.error)}`)
   }
   const causes = yield* awaitReadiness(host, client, manifests.filter(isWorkload), settings)
-  if (causes.length > 0) return { causes, warnings }
+  if (causes.length > 0) return { causes, warnings: settings.runtime === 'runc' ? warnings : [standInProbeWarning, ...warnings] }
   const workloads = (yield* readBack<Workload>(client, manifests.filter(isWorkload))).filter(workload => replicasOf(workload) > 0)
   if (workloads.length === 0) throw new Error('the manifests run no pods: include a Deployment, StatefulSet or DaemonSet')
   const services = yield* readBack<Service>(
@@ -115,7 +117,7 @@ function* chooseProbes(
     if (settings.probes.some(({ call }) => call.command === undefined && call.name === own.name && call.namespace === own.namespace))
       continue
     const backend = pods.find(({ metadata }) => isSelectedBy(service, metadata.namespace, metadata.labels))
-    const probe = backend && (yield* chooseProbe(host, service, backend))
+    const probe = backend && (yield* chooseProbe(host, service, backend, warnings))
     if (probe === undefined) unprobed.push(`${name} ${backend === undefined ? 'selects no pod' : 'has no TCP port'}`)
     else chosen.push(probe)
   }

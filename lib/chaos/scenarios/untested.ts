@@ -3,12 +3,12 @@
 import { firstNames } from '../../runtime/std/index.js'
 import { type Application, imagesOf, nodeGraceSeconds, type ScenarioSettings } from './application.js'
 import { type Scenario, scenarios } from './catalogue.js'
-import { canRollOut, dnsOutageMs, livenessMs, nodeLossMs, seconds } from './steps.js'
+import { canRollOut, dnsOutageMs, livenessMs, nameOf, nodeLossMs, seconds } from './steps.js'
 
 const listedNamesMax = 5
 
 export function untestedWarnings(
-  { workloads, probes, budgets }: Application,
+  { manifests, workloads, probes, budgets }: Application,
   settings: ScenarioSettings,
   selected: readonly Scenario[],
   isSimulated: (image: string) => boolean
@@ -34,17 +34,24 @@ export function untestedWarnings(
     settings.workload === undefined && 'No data was checked. Add --workload.',
     ran('node-dies', 'partition') &&
       `A lost node was noticed after ${nodeGraceSeconds}s and returned ${seconds(nodeLossMs(settings))} later (--for). By default, Kubernetes notices it after 50s, and replaces its pods five minutes later.`,
+    ran('node-dies', 'partition') &&
+      1_000 * nodeGraceSeconds + nodeLossMs(settings) < livenessMs(workloads) &&
+      `Nodes returned before the slowest liveness probe could fail. Add --for ${seconds(livenessMs(workloads))}.`,
+    about(
+      manifests.filter(({ kind }) => kind === 'Job' || kind === 'CronJob').map(nameOf),
+      list => `Jobs were neither awaited nor checked: ${list}.`
+    ),
     ran('drain') &&
       budgets.length === 0 &&
       'Each drain waited for the application to recover. Without a PodDisruptionBudget, a real upgrade does not.',
     ran('rollout') &&
       about(
-        workloads.filter(workload => !canRollOut(workload)).map(({ kind, metadata }) => `${kind.toLowerCase()}/${metadata.name}`),
+        workloads.filter(workload => !canRollOut(workload)).map(nameOf),
         list => `The rollout left out what does not roll out by itself: ${list}.`
       ),
     ran('dns-down') &&
       dnsOutageMs(workloads, settings) < livenessMs(workloads) &&
-      `DNS returned before the slowest liveness probe could fail. Add --for ${livenessMs(workloads) / 1_000}s.`,
+      `DNS returned before the slowest liveness probe could fail. Add --for ${seconds(livenessMs(workloads))}.`,
     selected.length < scenarios.length && 'Only the chosen scenarios ran.'
   ]
   return warnings.filter(warning => warning !== false)

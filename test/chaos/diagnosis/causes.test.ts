@@ -9,7 +9,7 @@ const [web, db] = [service('web'), service('db')]
 /** `changes` has a second, a phase and optionally a restart count for each state, such as `10 unready, 12 ready 1`. */
 function pod(name, node, changes = '', { container = {}, kind = 'ReplicaSet', isNew = false } = {}) {
   const app = name.split('-')[0]
-  const labels = { app, 'pod-template-hash': 'h' }
+  const labels = { app, name, 'pod-template-hash': 'h' }
   const ownerReferences = kind ? [{ kind, name: kind === 'ReplicaSet' ? `${app}-h` : app, controller: true }] : []
   const states = [...(isNew ? [] : ['-1 ready']), ...changes.split(', ').filter(Boolean)].map(change => {
     const [second, phase, restarts = 0] = change.split(' ')
@@ -39,6 +39,7 @@ const rollout = [incident('change', 10, 10)]
 const other = pod('web-2', 'b')
 const budget = (name, app) => ({ metadata: { name, namespace: 'default' }, spec: { selector: { matchLabels: { app } } } })
 const killing = { reason: 'Killing', message: 'Container c failed liveness probe, will be restarted', involvedObject: { uid: 'web-1' } }
+const first = service('web', { selector: { name: 'web-1' } })
 const peers = service('web', { publishNotReadyAddresses: true })
 
 const cases = {
@@ -98,6 +99,23 @@ const cases = {
       failedCalls: [call(11), call(21)]
     },
     { 'liveness-probe': 1, 'dns-outage': 1 }
+  ],
+  'a DNS outage does not excuse a container that exits': [
+    { incidents: [incident('dns', 10, 30)], pods: [pod('web-1', 'a', '20 unready, 22 ready 1')], failedCalls: [call(21)] },
+    { 'container-exits': 1 }
+  ],
+  'a pod that stops excuses other Services only for a moment': [
+    { pods: [pod('db-1', 'a', '10 terminating'), other], failedCalls: [call(10.1), call(11), call(11, { service: db })] },
+    { 'endpoint-update': 2, unexplained: 1 }
+  ],
+  'a Service that selects one of several replicas is no mistake': [
+    {
+      incidents: nodeLoss,
+      services: [first],
+      pods: [pod('web-1', 'a', lost), other],
+      failedCalls: [call(25, { service: first }), call(40, { service: first })]
+    },
+    { 'single-pod-service': 1, unexplained: 1 }
   ],
   'a full restart is excused only until the pods are ready': [
     {
