@@ -2,7 +2,7 @@
 
 import { createCallExplainer } from './call-causes.js'
 import { avoidable, type Cause } from './cause.js'
-import { backendsAt, type FailedServiceCall, nextIncidentMs, type Observations, settledMs } from './observations.js'
+import { backendsAt, type FailedServiceCall, nextIncidentMs, type Observations, settledMs, timesOfEntering } from './observations.js'
 import { explainTotalLoss, findDrainMistakes, findProbeRestarts } from './pod-causes.js'
 
 export interface DiagnosedCause extends Cause {
@@ -17,6 +17,7 @@ export interface Diagnosis {
 
 /** A Service can fail this long after another one that it calls, because readiness probes run every 10 s by default. */
 const dependencyLagMs = 12_000
+const warmUpMs = 5_000
 
 export function diagnose(observations: Observations): Diagnosis {
   const { incidents, services, pods, events, failedCalls } = observations
@@ -51,7 +52,15 @@ function describeSymptom(observations: Observations, { probe, service, atMs, why
       probe,
       `${probe} had no ready pod, although the failure did not hit them all. Check whether their readiness depends on other pods.`
     )
-  return avoidable('unexplained', probe, `Calls to ${probe} failed although its pods were ready: ${why}. kabuki did not observe the cause.`)
+  const hasNewPod =
+    service !== undefined &&
+    backendsAt(observations, service, atMs).some(history =>
+      timesOfEntering(history, 'ready').some(readyMs => readyMs > 0 && readyMs <= atMs && atMs < readyMs + warmUpMs)
+    )
+  const hint = hasNewPod
+    ? 'A pod had just started: check that its readiness probe waits until it can serve.'
+    : 'kabuki did not observe the cause.'
+  return avoidable('unexplained', probe, `Calls to ${probe} failed although its pods were ready: ${why}. ${hint}`)
 }
 
 function longestRecoveryMs(observations: Observations): number {

@@ -85,6 +85,7 @@ function mergeWarnings(scenarios: readonly ScenarioResult[]): string[] {
     // Clients on a partitioned node cannot reach any application.
     if (text.startsWith('clients on ')) continue
     if (text.includes('unsynced') && scenarios.every(({ report }) => report.workload === undefined)) continue
+    if (text.includes('split brain') && scenarios.some(({ name }) => name === 'split-brain')) continue
     const merged = text
       .replace(/^only \d+ of \d+ calls were started/, 'some calls were skipped')
       .replace(/worker-\d+((, | and )worker-\d+)*/g, 'a node')

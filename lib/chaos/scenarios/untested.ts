@@ -6,6 +6,7 @@ import { type Scenario, scenarios } from './catalogue.js'
 import { canRollOut, dnsOutageMs, livenessMs, nameOf, nodeLossMs, seconds } from './steps.js'
 
 const listedNamesMax = 5
+const shortName = (image: string): string => image.replace(/^.*\/|@.*/g, '')
 
 export function untestedWarnings(
   { manifests, workloads, probes, budgets }: Application,
@@ -19,12 +20,12 @@ export function untestedWarnings(
   const images = settings.runtime === 'runc' ? [] : imagesOf(workloads)
   const warnings = [
     about(
-      images.filter(isSimulated),
+      images.filter(isSimulated).map(shortName),
       list =>
         `These images were only simulated: ${list}. Their code did not run and their probes always passed, so their startup, shutdown, dependencies and data are untested. Add --runtime runc.`
     ),
     about(
-      images.filter(image => !isSimulated(image)),
+      images.filter(image => !isSimulated(image)).map(shortName),
       list => `Stand-ins imitated ${list}. The real programs start, stop and fail over differently. Add --runtime runc.`
     ),
     about(
