@@ -89,7 +89,7 @@ export class StepExecutor {
       const traits = { isPowerLoss: isPowerLoss(step.fault), ...(isIsolation && { isolated: targets }) }
       return [{ step, targets, description, atMs, untilMs: atMs + lastedMs, ...traits }]
     })
-    return [...faults, ...this.#changes]
+    return [...faults, ...this.#changes.map(change => ({ ...change, isOtherStep: true }))]
       .map(period => ({ ...period, atMs: period.atMs - startedMs, untilMs: period.untilMs - startedMs }))
       .sort((a, b) => a.atMs - b.atMs)
   }

@@ -11,6 +11,8 @@ export interface FaultPeriod {
   readonly description: string
   readonly atMs: number
   readonly untilMs: number
+  /** True for a step that injects no fault. */
+  readonly isOtherStep?: boolean
   readonly isPowerLoss?: boolean
   /** The machines or pods that the fault cut off from all others. */
   readonly isolated?: readonly string[]

@@ -2,6 +2,7 @@
 
 import t from 'tap'
 import { readExperiment, readSubmittedExperiment } from '../../../lib/chaos/experiment/index.js'
+import type { FaultPeriod } from '../../../lib/chaos/experiment/timeline.js'
 import { checkHistory } from '../../../lib/chaos/experiment/workload/check-history.js'
 import { emptyFinalRead } from '../../../lib/chaos/experiment/workload/final-read.js'
 import { findNamedPods } from '../../../lib/chaos/experiment/workload/target-command.js'
@@ -28,10 +29,13 @@ interface Call {
 type Script = (call: Call) => string | object | false
 const store = ({ stored, value }: Call, result: string | object) => stored.push(value) > 0 && result
 
-function run(
-  { write, read, stored = [], ...period }: { isPowerLoss?: boolean; isolated?: string[]; write?: Script; read?: Script; stored?: string[] },
-  fields = {}
-) {
+interface Database {
+  readonly write?: Script
+  readonly read?: Script
+  readonly stored?: string[]
+}
+
+function prepare({ write, read, stored = [] }: Database, fields = {}) {
   const { workload } = parse(fileOf(fields))
   let [nowMs, startedMs] = [0, Number.POSITIVE_INFINITY]
   const exec = ({ node, argv }) => {
@@ -51,8 +55,13 @@ function run(
   const runner = new WorkloadRunner({ nowMs: () => nowMs, exec, topology } as never, { list: respond, apply: respond } as never, workload)
   for (const _ of runner.prepare()) nowMs += 50
   startedMs = nowMs
-  for (const _ of runner.run(() => nowMs >= startedMs + endMs)) nowMs += 50
-  return runner.check(startedMs, [{ ...fault, ...period }]).report
+  return { runner, startedMs, tick: () => (nowMs += 50), isFinished: () => nowMs >= startedMs + endMs }
+}
+
+function run({ steps = [], isPowerLoss, isolated, ...database }: Database & Partial<FaultPeriod> & { steps?: FaultPeriod[] }, fields = {}) {
+  const { runner, startedMs, tick, isFinished } = prepare(database, fields)
+  for (const _ of runner.run(isFinished)) tick()
+  return runner.check(startedMs, [...steps, { ...fault, isPowerLoss, isolated }]).report
 }
 
 function outcome(...args: Parameters<typeof run>): string {
@@ -110,7 +119,7 @@ t.test('the final read waits for a replica that is stale, loading or catching up
     () => '',
     ({ stored, atMs }) => stored.slice(50 - Math.floor(atMs / 1000)).join('\n')
   ]
-  for (const read of reads) t.match(outcome({ read: call => call.isFinal && call.atMs < 50_000 && read(call) }), passed)
+  for (const read of reads) t.match(outcome({ read: call => call.isFinal && call.atMs < 50_000 && read(call) }), /^passed/)
 })
 
 t.test('a final read that cannot be trusted gives no verdict', async t => {
@@ -122,6 +131,62 @@ t.test('a final read that cannot be trusted gives no verdict', async t => {
     [({ stored, node }) => node === 'worker-2' && stored.slice(9).join('\n'), /replicas may disagree/]
   ]
   for (const [read, summary] of reads) t.match(run({ read: call => call.isFinal && read(call) }), { result: 'unknown', summary })
+})
+
+t.test('a loss some seconds after healing is found', async t => {
+  t.match(outcome({ read: ({ stored, atMs }) => atMs > endMs + 8_000 && stored.toSpliced(105, 5).join('\n') }), lost)
+  t.match(outcome({}, { within: '1ms' }), passed)
+})
+
+t.test('a replica that lacks values causes a warning, and prevents a pass after the settle time', async t => {
+  const until =
+    (untilMs: number): Script =>
+    ({ stored, isFinal, atMs }) =>
+      isFinal && atMs < untilMs && stored.length % 5 === 0 && stored.slice(9).join('\n')
+  t.match(outcome({ read: until(endMs + 5_000) }), /^passed.*\n.*replicas may disagree/)
+  for (const untilMs of [endMs + 20_000, Number.POSITIVE_INFINITY])
+    t.match(outcome({ read: until(untilMs) }), /^unknown: .*replicas may disagree/)
+})
+
+t.test('a read of only the newest values is told from the loss of the oldest', async t => {
+  t.match(outcome({ read: ({ stored }) => stored.slice(-100).join('\n') }), /^unknown: .* stays at 100 values/)
+  t.match(outcome({ read: ({ stored, isFinal }) => isFinal && stored.slice(50).join('\n') }), /^failed.*\n.*the oldest ones/)
+})
+
+t.test('queues and stacks are drained, even if reading an empty one fails', async t => {
+  for (const take of ['shift', 'pop'] as const)
+    for (const empty of ['', { code: 1 }]) {
+      const read: Script = ({ stored }) => stored[take]() ?? empty
+      t.match(outcome({ read }, { consumes: true }), passed)
+      t.match(outcome({ read, write: losesWrites }, { consumes: true }), lost)
+    }
+})
+
+t.test('an invented value among text causes a warning, unless it was there before', async t => {
+  const read: Script = ({ stored, isFinal }) => JSON.stringify({ values: isFinal ? [...stored, 987654321] : stored })
+  t.match(outcome({ read }), /^passed.*\n.*987654321, which no client wrote/)
+  t.match(outcome({ read, stored: ['987654321'] }), passed)
+})
+
+t.test('a register warns if reads fail as they did without a value', async t => {
+  const read: Script = ({ stored, isInFault }) => (stored.length === 0 || isInFault) && { code: 1, stderr: 'no such key' }
+  t.match(outcome({ read }, { check: 'register' }), /^passed.*\n.*no such key.*may have been lost/)
+})
+
+t.test('the limit of operations gives no verdict, and the final read still waits for healing', async t => {
+  const { runner, startedMs, tick } = prepare(
+    { write: ({ atMs }) => atMs > 0 && { code: 1 } },
+    { clients: 20, every: '20ms', within: '1s' }
+  )
+  const clients = runner.run(() => false)
+  while (tick() < 300_000) clients.next()
+  t.equal(runner.check(startedMs, []), undefined)
+  t.throws(() => runner.awaitWrites(1, 0).next(), { message: /limit of 50000/, path: 'workload' })
+})
+
+t.test('writes near another step are no evidence about a fault', async t => {
+  const steps = [{ description: 'the step "apply"', atMs: 1_000, untilMs: 1_100, isOtherStep: true }]
+  t.match(outcome({ steps, write: ({ atMs }) => atMs > 2_000 && atMs < 11_000 && { code: 1 } }), /^unknown: no write was acknowledged/)
 })
 
 t.test('too few writes, or none near the fault, give no verdict', async t => {

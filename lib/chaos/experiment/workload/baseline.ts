@@ -28,7 +28,7 @@ export function* takeBaseline(context: WorkloadContext, runNumber: number): Task
       return problemOf('setup', yield* execOnce(workload.setup))
     })
   const existing = yield* execOnce(workload.read) // This may fail, because nothing was written yet.
-  const client = new WorkloadClient(context, new ValueSequence(runNumber, existing.stdout))
+  const client = new WorkloadClient(context, new ValueSequence(runNumber, existing.stdout), existing.failure)
   const confirmed: string[] = []
   for (let round = 0; round < Math.max(roundsMin, pods.nodes.length); round++) {
     const unconfirmed = new Map<string, CommandOutput>()
@@ -75,7 +75,7 @@ function* writeAndRead(
       `after a write of $VALUE=${operation.value}, which printed ${quote(output)}, it printed ${quote(read)} instead of that value`
     )
   const stray = read.other.find(number => workload.check === 'register' || (confirmed.length > 0 && !client.preexisting.has(number)))
-  for (const number of read.other) client.preexisting.add(number)
+  for (const number of [...read.other, ...read.embedded]) client.preexisting.add(number)
   if (stray !== undefined) return problem(`it printed ${excerptOf(stray)}, which was not written: print only the values`)
   if (workload.check === 'register' && new Set(read.written).size > 1)
     return problem('it printed several values: print the last one, or use `check: set`')

@@ -8,7 +8,7 @@ import type { DataWorkload } from '../experiment.js'
 import { type FaultPeriod, formatSeconds } from '../timeline.js'
 import { excerptOf } from './command-output.js'
 import type { FinalRead } from './final-read.js'
-import { isAcknowledgedWrite, isSuccessful, type Operation, operationsMax } from './history.js'
+import { isAcknowledgedWrite, isSuccessful, type Operation, operationLimitMessage, operationsMax } from './history.js'
 
 export interface WorkloadReport {
   readonly check: DataWorkload['check']
@@ -175,7 +175,7 @@ function explainViolation({ value, invokedMs }: Operation, history: readonly Ope
 function findMissingEvidence(run: RecordedRun): string {
   const { workload, history, finalRead, faults } = run
   if (finalRead.failure !== '') return finalRead.failure
-  if (history.length >= operationsMax) return `the clients stopped at the limit of ${operationsMax} operations: raise \`every\``
+  if (history.length >= operationsMax) return operationLimitMessage
   const kinds = workload.check === 'set' ? ['write'] : ['write', 'read']
   for (const kind of kinds) {
     const all = history.filter(operation => operation.kind === kind && operation.invokedMs >= 0)
@@ -183,8 +183,10 @@ function findMissingEvidence(run: RecordedRun): string {
     if (count < countMin)
       return `only ${count} of ${formatCount(all.length, kind)} succeeded, and a verdict needs ${countMin}: add the step \`wait: { writes: ${successesMin} }\``
   }
-  const untested = untestedFaults(run)
-  return faults.length > 0 && untested.length === faults.length ? describeUntested(untested) : ''
+  const injected = faults.filter(({ isOtherStep }) => isOtherStep !== true)
+  const relevant = injected.length > 0 ? injected : faults
+  const untested = untestedFaults({ ...run, faults: relevant })
+  return relevant.length > 0 && untested.length === relevant.length ? describeUntested(untested) : ''
 }
 
 function untestedFaults({ history, faults }: RecordedRun): FaultPeriod[] {

@@ -50,9 +50,12 @@ export class ValueSequence {
     return this.#prefix + String(++this.#count).padStart(counterDigits, '0')
   }
 
-  /** Returns each occurrence of a generated value as `written`. `other` has the remaining numbers of lines that hold only numbers. */
-  find(stdout: string): { readonly written: string[]; readonly other: string[] } {
-    const [written, other]: [string[], string[]] = [[], []]
+  /**
+   * Returns each occurrence of a generated value as `written`. `other` has the remaining numbers of lines that hold only numbers.
+   * `embedded` has the remaining nine-digit numbers among text, which may be values or IDs.
+   */
+  find(stdout: string): { readonly written: string[]; readonly other: string[]; readonly embedded: string[] } {
+    const [written, other, embedded]: [string[], string[], string[]] = [[], [], []]
     for (const line of linesOf(stdout)) {
       const hasOnlyNumbers = /^[\d\s,"'[\]]+$/.test(line)
       for (const number of line.match(/\d+(?:\.\d*[1-9]\d*)?/g) ?? []) {
@@ -60,9 +63,10 @@ export class ValueSequence {
         const values = number.match(this.#pattern) ?? []
         if (values.join('') === number) for (const value of values) (this.#isGenerated(value) ? written : other).push(value)
         else if (hasOnlyNumbers) other.push(number)
+        else if (/^\d{9}$/.test(number)) embedded.push(number)
       }
     }
-    return { written, other }
+    return { written, other, embedded }
   }
 
   #isGenerated(value: string): boolean {

@@ -16,6 +16,7 @@ export interface Operation {
 
 /** The clients stop at this many operations, so that all values fit into the output of one read. */
 export const operationsMax = 50_000
+export const operationLimitMessage = `the clients stopped at the limit of ${operationsMax} operations: raise \`every\``
 
 export const isSuccessful = ({ failure }: Operation): boolean => failure === ''
 

@@ -13,6 +13,8 @@ export interface WorkloadContext {
   readonly pods: Pick<ClientPods, 'exec' | 'nodes' | 'nodeAt'>
 }
 
+export type ReadOutput = CommandOutput & ReturnType<ValueSequence['find']>
+
 /** The pause before a command is tried again, before the first step and after healing. */
 export const retryMs = 500
 const slowCommandFactor = 3
@@ -30,9 +32,12 @@ export class WorkloadClient {
   /** The values that reads have removed, if the workload `consumes` them. */
   readonly consumed = new Set<string>()
   readonly values: ValueSequence
+  /** Why the read before the first write failed, or an empty string. Some programs fail if there is no data. */
+  readonly initialReadFailure: string
   readonly #context: WorkloadContext
 
-  constructor(context: WorkloadContext, values: ValueSequence) {
+  constructor(context: WorkloadContext, values: ValueSequence, initialReadFailure: string) {
+    this.initialReadFailure = initialReadFailure
     this.#context = context
     this.values = values
   }
@@ -47,7 +52,7 @@ export class WorkloadClient {
     return { output, operation: { kind: 'write', node, invokedMs, returnedMs: host.nowMs(), value, failure, hasUnusualOutput } }
   }
 
-  *read(node: string): Task<CommandOutput & ReturnType<ValueSequence['find']>> {
+  *read(node: string): Task<ReadOutput> {
     const { pods, workload } = this.#context
     const output = yield* pods.exec(node, workload.read, workload.check === 'set' ? slowTimeoutMs(workload) : workload.timeoutMs)
     const found = this.values.find(output.stdout)

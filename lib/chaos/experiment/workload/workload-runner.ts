@@ -2,7 +2,7 @@
 
 import { formatDuration } from '../../../runtime/std/index.js'
 import type { ExperimentApiClient } from '../api-client.js'
-import { type ExperimentHost, runConcurrently, type Task } from '../cluster-interface.js'
+import { type ExperimentHost, ExperimentRunError, runConcurrently, type Task } from '../cluster-interface.js'
 import type { ConditionResult } from '../expected-condition.js'
 import type { DataWorkload } from '../experiment.js'
 import { type FaultPeriod, SampleRecorder, type TimelineSeries } from '../timeline.js'
@@ -10,7 +10,7 @@ import { takeBaseline } from './baseline.js'
 import { checkHistory, type WorkloadReport } from './check-history.js'
 import { ClientPods } from './client-pods.js'
 import { type FinalRead, readFinalRegister, readFinalSet } from './final-read.js'
-import { isAcknowledgedWrite, isSuccessful, type Operation, operationsMax } from './history.js'
+import { isAcknowledgedWrite, isSuccessful, type Operation, operationLimitMessage, operationsMax } from './history.js'
 import type { WorkloadClient, WorkloadContext } from './workload-client.js'
 
 const clientsDefaultMin = 3
@@ -41,6 +41,7 @@ export class WorkloadRunner {
     yield* runConcurrently(
       Array.from({ length: count }, (_, index) => this.#runClient(client, pods.nodeAt(index), index / count, isFinished))
     )
+    while (!isFinished()) yield // The clients stop early at the limit of operations.
     this.#finalRead = yield* (workload.check === 'set' ? readFinalSet : readFinalRegister)(this.context, client)
     return true
   }
@@ -61,13 +62,16 @@ export class WorkloadRunner {
     return true
   }
 
-  /** Waits until `count` more writes are acknowledged. */
+  /** Waits until `count` more writes are acknowledged. Throws an `ExperimentRunError` at the limit of operations. */
   *awaitWrites(count: number, withinMs: number): Task<ConditionResult> {
-    const { host } = this.context
+    const { host, workload } = this.context
     const before = this.#acknowledgedCount
-    for (const deadlineMs = host.nowMs() + withinMs; this.#acknowledgedCount < before + count; yield)
+    for (const deadlineMs = host.nowMs() + withinMs; this.#acknowledgedCount < before + count; yield) {
+      if ((this.#client as WorkloadClient).history.length >= operationsMax)
+        throw new ExperimentRunError(operationLimitMessage, workload.path)
       if (host.nowMs() >= deadlineMs)
         return { holds: false, text: `only ${this.#acknowledgedCount - before} succeeded within ${formatDuration(withinMs)}` }
+    }
     return { holds: true, text: '' }
   }
 
