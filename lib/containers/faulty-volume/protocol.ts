@@ -25,6 +25,13 @@ export type VolumeCommand = { readonly type: 'setCondition'; readonly condition:
 export interface LostData {
   readonly files: number
   readonly bytes: number
+  readonly earlySave?: EarlySave
+}
+
+/** Data became durable without a sync of its file, and would otherwise still be unsynced. */
+export interface EarlySave {
+  readonly cause: 'sync' | 'memory'
+  readonly agoMs: number
 }
 
 /** A node publishes a `MountedFaultyVolume` under this name whenever the pods that use it change. */

@@ -6,6 +6,8 @@
 // - Names, and the size of a file that was extended without writing, are durable at once.
 // - A truncated file is durable at the next commit of the journal: after 5 s, any sync, or any change of a name.
 
+import type { EarlySave } from './protocol.js'
+
 export const pageBytes = 4096
 export const writebackMs = 30_000 // The default of vm.dirty_expire_centisecs.
 const journalCommitMs = 5_000 // The default of ext4's `commit` option.
@@ -32,6 +34,7 @@ export class UnsyncedData<File extends { readonly size: number }> {
   readonly #dirty = new Map<File, DirtyFile>()
   readonly #journal = new Set<File>()
   #savedPages = 0
+  #earlySave: { readonly cause: EarlySave['cause']; readonly atMs: number; readonly dueMs: number } | undefined
 
   constructor(readPage: (file: File, offset: number) => Uint8Array, pagesMax = savedPagesMax) {
     this.#readPage = readPage
@@ -76,25 +79,30 @@ export class UnsyncedData<File extends { readonly size: number }> {
     this.#journal.delete(file)
   }
 
-  writeBackAll(): void {
-    for (const file of this.#dirty.keys()) this.writeBack(file)
+  syncAll(nowMs: number): void {
+    for (const file of this.#dirty.keys()) this.#writeBackEarly(file, 'sync', nowMs)
+  }
+
+  recentEarlySave(nowMs: number): EarlySave | undefined {
+    const save = this.#earlySave
+    return save !== undefined && save.dueMs > nowMs ? { cause: save.cause, agoMs: nowMs - save.atMs } : undefined
   }
 
   /** Returns what a power loss at this time undoes, and forgets it. */
   takeRollbacks(nowMs: number): ReadonlyMap<File, Rollback> {
     const rollbacks = new Map([...this.#dirty].filter(([, { durableAtMs }]) => durableAtMs > nowMs))
-    this.writeBackAll()
+    for (const file of this.#dirty.keys()) this.writeBack(file)
     return rollbacks
   }
 
   #save(file: File, from: number, to: number, nowMs: number): Rollback {
     const dirty = this.#markDirty(file, nowMs)
     const end = from < dirty.dataSize ? Math.min(to, dirty.dataSize) : 0
-    if (end - from > this.#pagesMax * pageBytes) this.writeBack(file)
+    if (end - from > this.#pagesMax * pageBytes) this.#writeBackEarly(file, 'memory', nowMs)
     for (let at = from - (from % pageBytes); at < end && this.#dirty.has(file); at += pageBytes) {
       if (dirty.pages.has(at)) continue
       dirty.pages.set(at, this.#readPage(file, at))
-      if (++this.#savedPages > this.#pagesMax) this.#writeBackOldest()
+      if (++this.#savedPages > this.#pagesMax) this.#writeBackOldest(nowMs)
     }
     return dirty
   }
@@ -108,10 +116,16 @@ export class UnsyncedData<File extends { readonly size: number }> {
     return dirty
   }
 
-  #writeBackOldest(): void {
+  #writeBackEarly(file: File, cause: EarlySave['cause'], nowMs: number): void {
+    const dueMs = this.#dirty.get(file)?.durableAtMs ?? 0
+    if (dueMs > (this.#earlySave?.dueMs ?? 0)) this.#earlySave = { cause, atMs: nowMs, dueMs }
+    this.writeBack(file)
+  }
+
+  #writeBackOldest(nowMs: number): void {
     for (const file of this.#dirty.keys()) {
       if (this.#savedPages <= this.#pagesMax) return
-      this.writeBack(file)
+      this.#writeBackEarly(file, 'memory', nowMs)
     }
   }
 }

@@ -13,7 +13,10 @@ export const failDisk: FaultKind<'fail-disk', { readonly share: number }> = {
   options: { share: { type: 'share', flag: 'share', help: 'the fraction of syncs that fail', default: 1 } },
   random: { role: 'store', options: [{ share: 0.1 }, { share: 1 }] },
   rejection: diskOrVolumeRejection,
-  warnings: missingVolumeWarnings,
+  warnings: (resolved, topology) => [
+    ...missingVolumeWarnings(resolved, topology),
+    ...(resolved.hit.pods.length > 0 ? ['unlike on ext4, retrying a failed sync saves all of its data'] : [])
+  ],
   addConditions: (conditions, resolved) => addDiskConditions(conditions, resolved, { failShare: resolved.fault.share }),
   resultMessage: resolved =>
     `${formatPercent(resolved.fault.share)} of the syncs fail on ${describeDisks(resolved)} ${formatUntil(resolved)}`,

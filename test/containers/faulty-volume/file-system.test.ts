@@ -18,7 +18,7 @@ async function perform(t: Test, ...steps: VolumeStep[]): Promise<{ outputs: stri
 }
 
 /** Changes a file from `old` to `new` through a mapping that stays open. */
-const writeMapped = (file: string, isSynced: boolean): string => `echo old >${file}; sync ${file}
+const writeMapped = (file: string, isSynced: boolean, create = 'echo old >'): string => `${create}${file}; sync ${file}
   (echo new | perl -e 'open F, "+<${file}"; $page = syscall(${mmap}, 0, 4, 3, 1, fileno F, 0); syscall(${read}, 0, $page, 4);
     ${isSynced ? `syscall(${msync}, $page, 4, 4);` : ''} close STDOUT; sleep 600' &) | cat`
 
@@ -82,6 +82,11 @@ t.test('a volume holds its size, and faults take its space and fail its syncs', 
     'echo x >>more; sync big'
   )
   t.match(outputs, [/No space.*\n8\tbig/, /^2048 0\n.*No space.*\nfits/, /^overwritten\n.*No space.*\n.*Input\/output error/, /^$/])
+})
+
+t.test('mapped pages that were dirty before the volume filled up are kept', { skip }, async t => {
+  const { outputs } = await perform(t, writeMapped('sparse', false, 'truncate -s 4 '), { isFull: true }, { restart: 'kill' }, 'cat sparse')
+  t.equal(outputs[1], 'new\n')
 })
 
 t.test('the space of a deleted file is free as soon as it is closed', { skip }, async t => {

@@ -94,3 +94,15 @@ t.test('a full volume takes overwrites, but no writes that need a new block', as
   t.equal(space.fittingBytes(dense, 0, 1e6), 2 * pageBytes)
   t.equal(space.fittingBytes({ size: 1e9, allocatedBytes: pageBytes, isZero: offset => offset > 0 }, 0, 1e6), pageBytes)
 })
+
+t.test('an early save is reported until its data would have been durable anyway', async t => {
+  const [unsynced, file] = [new UnsyncedData(() => new Uint8Array(pageBytes), 1), { size: 2 * pageBytes }]
+  unsynced.syncAll(0)
+  t.equal(unsynced.recentEarlySave(0), undefined)
+  unsynced.beforeWrite(file, 0, 1, 0)
+  unsynced.syncAll(1_000)
+  t.strictSame(unsynced.recentEarlySave(3_000), { cause: 'sync', agoMs: 2_000 })
+  t.equal(unsynced.recentEarlySave(30_000), undefined)
+  for (const offset of [0, pageBytes]) unsynced.beforeWrite(file, offset, 1, 40_000)
+  t.strictSame(unsynced.recentEarlySave(41_000), { cause: 'memory', agoMs: 1_000 })
+})

@@ -14,7 +14,7 @@ const changingOpcodes: readonly number[] = [opcodes.write, opcodes.setattr, opco
 const codeOf = (error: unknown): ErrorCode => (error as { readonly code?: ErrorCode }).code ?? 'EIO'
 
 export class FaultyDisk {
-  readonly syncDetector = new SyncDetector(() => this.#files.contents.unsynced.writeBackAll())
+  readonly syncDetector = new SyncDetector(() => this.#files.contents.unsynced.syncAll(performance.now()))
   readonly #connection: FuseConnection
   readonly #space: VolumeSpace
   readonly #files: FileSystem

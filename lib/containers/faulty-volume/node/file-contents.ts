@@ -31,7 +31,7 @@ export class FileContents {
 
   /** Writes as many bytes as fit, and returns their number. */
   write(inode: Inode, offset: number, bytes: Uint8Array, source: 'buffered' | 'direct' | 'mapped'): number {
-    const length = this.#fittingBytes(inode, offset, bytes.length)
+    const length = this.#fittingBytes(inode, offset, bytes.length, source === 'mapped' ? this.#space.writebackPages : undefined)
     // The kernel would not notice a short write of mapped pages.
     if (length === 0 || (source === 'mapped' && length < bytes.length)) failWith('ENOSPC')
     // Direct writes and the writeback of mapped pages are what Linux sends to a disk.
@@ -73,7 +73,12 @@ export class FileContents {
       fs.ftruncateSync(descriptor, size)
       this.#inodes.closeUnused()
     }
-    return { files: rollbacks.length, bytes: rollbacks.reduce((sum, [, { writtenBytes }]) => sum + writtenBytes, 0) }
+    const earlySave = this.unsynced.recentEarlySave(performance.now())
+    return {
+      ...(earlySave && { earlySave }),
+      files: rollbacks.length,
+      bytes: rollbacks.reduce((sum, [, { writtenBytes }]) => sum + writtenBytes, 0)
+    }
   }
 
   #updateSize(inode: Inode): void {
@@ -81,10 +86,10 @@ export class FileContents {
     if (this.#inodes.stat(inode).size > before) this.unsynced.afterExtend(inode)
   }
 
-  #fittingBytes(inode: Inode, offset: number, length: number): number {
+  #fittingBytes(inode: Inode, offset: number, length: number, freePages?: number): number {
     if (offset + length > fileBytesMax) failWith('EFBIG')
     const isZero = (at: number): boolean => zeroPage.equals(this.#readPage(inode, at))
-    return this.#space.fittingBytes({ size: inode.size, allocatedBytes: inode.allocatedBytes, isZero }, offset, length)
+    return this.#space.fittingBytes({ size: inode.size, allocatedBytes: inode.allocatedBytes, isZero }, offset, length, freePages)
   }
 
   #readPage(inode: Inode, offset: number): Uint8Array {
