@@ -10,8 +10,14 @@ workload:
   setup: psql -c 'create table if not exists items (value int)' -c checkpoint
   write: psql -c "insert into items values ($VALUE)"
   read: psql -c 'select value from items'
-  every: 500ms
 steps:
-  - wait: { writes: 20 }
-  - fault: { action: kill, power: true, targets: [{ nodeFrom: echo postgres-0 }] }
   - wait: { writes: 10 }
+  - fault: { action: kill, power: true, targets: [worker-1] }
+  - wait: { writes: 10 }
+  - fault: { action: kill, power: true, targets: [worker-1] }
+  - wait: { writes: 10 }
+  - fault: { action: kill, power: true, targets: [worker-1] }
+  - wait: { writes: 10 }
+  - fault: { action: kill, power: true, targets: [worker-1] }
+  - wait: { writes: 10 }
+  - fault: { action: kill, power: true, targets: [worker-1] }

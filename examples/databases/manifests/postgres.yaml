@@ -15,6 +15,8 @@ spec:
   template:
     metadata: { labels: { app: postgres } }
     spec:
+      # A fault that names the node follows the last write sooner than one with `nodeFrom`.
+      nodeSelector: { kubernetes.io/hostname: worker-1 }
       containers:
         - name: postgres
           image: example/databases:1
