@@ -14,11 +14,15 @@ export interface ChosenCaller {
   readonly warnings: readonly string[]
 }
 
-/** Returns the node to call from, or an error message if no call can be made. Each entry of `faultyLinks` has the form `from>to`. */
+/**
+ * Returns the node to call from, or an error message if no call can be made. Each entry of `faultyLinks` has the form
+ * `from>to`. Among equals, `previousNode` wins, because a node that has just returned lacks its Service rules.
+ */
 export function chooseCallerNode(
   requestedNode: string | undefined,
   nodes: readonly CallerNode[],
-  faultyLinks: readonly string[]
+  faultyLinks: readonly string[],
+  previousNode?: string
 ): ChosenCaller | string {
   if (requestedNode !== undefined) {
     const node = nodes.find(({ name }) => name === requestedNode)
@@ -28,7 +32,9 @@ export function chooseCallerNode(
   const counts = new Map<string, number>()
   for (const machine of faultyLinks.flatMap(link => link.split('>'))) counts.set(machine, (counts.get(machine) ?? 0) + 1)
   const faultsOf = ({ name, isProxyDown }: CallerNode): number => (isProxyDown ? faultyLinks.length + 1 : (counts.get(name) ?? 0))
-  const [best, ...others] = nodes.filter(({ isRunning }) => isRunning).sort((a, b) => faultsOf(a) - faultsOf(b))
+  const [best, ...others] = nodes
+    .filter(({ isRunning }) => isRunning)
+    .sort((a, b) => faultsOf(a) - faultsOf(b) || Number(b.name === previousNode) - Number(a.name === previousNode))
   if (best === undefined) return 'no running node can call it'
   const worst = others.findLast(node => faultsOf(node) > 0)?.name
   const warning = `clients on ${worst} were hit by a fault, but not measured: add a probe with \`node: ${worst}\``

@@ -15,6 +15,7 @@ const startMs = 20_000
 const retryMs = 20
 const idleMs = 30_000
 const idleTimers = new WeakMap<object, NodeJS.Timeout>()
+const lastCallers = new WeakMap<object, string>()
 
 type KubeletArgs = ActorArgsByName['kubelet']
 
@@ -34,8 +35,9 @@ export async function probeService(cluster: ClusterWithFaults, probe: Probe): Pr
     return unwrapReply(await runtime.call(prober, waitMs, 'runCommand', { probe, withoutKubelet }))
   }
   const nodes = kubelets.map(({ node }) => callerNode(cluster, node))
-  const caller = chooseCallerNode(probe.node, nodes, Object.keys(loadedFaults?.injector.conditions.links ?? {}))
+  const caller = chooseCallerNode(probe.node, nodes, Object.keys(loadedFaults?.injector.conditions.links ?? {}), lastCallers.get(runtime))
   if (typeof caller === 'string') return failedCall(caller)
+  if (probe.node === undefined) lastCallers.set(runtime, caller.node)
   const address = addressIn(kubelets.find(({ node }) => node === caller.node)?.podPrefix ?? '', probeClientByte)
   await ensureProber(cluster, args, { address })
   const result = unwrapReply(await runtime.call(prober, waitMs, 'callService', { probe, address }))

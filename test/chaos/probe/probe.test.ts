@@ -139,3 +139,9 @@ t.test('a command probe prefers a pod whose kubelet is running, and warns if the
   t.strictSame(target('a'), { node: 'b', pod: 'web-b', container: '', warnings: [] })
   t.match(target('a', 'b'), { warnings: [/the kubelet of a/] })
 })
+
+t.test('a probe stays on its node when another returns, and leaves it only for a healthier one', async t => {
+  const nodes = ['a', 'b'].map(name => ({ name, isRunning: true }))
+  t.equal(chooseCallerNode(undefined, nodes, [], 'b').node, 'b')
+  t.equal(chooseCallerNode(undefined, nodes, ['b>control-0'], 'b').node, 'a')
+})
