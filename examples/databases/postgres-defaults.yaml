@@ -10,14 +10,10 @@ workload:
   setup: psql -c 'create table if not exists items (value int)' -c checkpoint
   write: psql -c "insert into items values ($VALUE)"
   read: psql -c 'select value from items'
+  every: 150ms
 steps:
-  - wait: { writes: 10 }
-  - fault: { action: kill, power: true, targets: [worker-1] }
-  - wait: { writes: 10 }
-  - fault: { action: kill, power: true, targets: [worker-1] }
-  - wait: { writes: 10 }
-  - fault: { action: kill, power: true, targets: [worker-1] }
-  - wait: { writes: 10 }
-  - fault: { action: kill, power: true, targets: [worker-1] }
-  - wait: { writes: 10 }
-  - fault: { action: kill, power: true, targets: [worker-1] }
+  - &outage
+    steps:
+      - wait: { writes: 10 }
+      - fault: { action: kill, power: true, targets: [worker-1] }
+  - steps: [*outage, *outage, *outage, *outage, *outage, *outage, *outage]

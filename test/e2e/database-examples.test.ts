@@ -14,7 +14,7 @@ const findings = {
   'etcd-linearizable-reads.yaml': undefined,
   'etcd-partition.yaml': undefined,
   'etcd-serializable-reads.yaml': /the partition of etcd-\d.* read \d+/,
-  'postgres-async-commit.yaml': /lost, .* the power loss of worker-1/,
+  'postgres-async-commit.yaml': /lost.* power loss of worker-1/,
   'postgres-defaults.yaml': undefined,
   'redis-appendfsync-always.yaml': undefined,
   'redis-appendfsync-no.yaml': /lost, .* the power loss of redis-0/,

@@ -75,10 +75,21 @@ export class ComponentFaults {
     this.#notifySupervisors({ ...this.#lastSent, ...conditions.parts })
     await this.#restorePower()
     if (isIdle) return
-    if (isPowerChanged) await this.#options.silenced?.(this.#conditions.unpowered)
+    if (isPowerChanged) await this.#silenceUnpoweredMachines()
     this.#notifySupervisors(this.#conditions.parts)
     await nextTurn() // Let the supervisors run, so that the actors they start are assigned to threads.
     await this.#includingLateThreads(() => this.#setPauses())
+  }
+
+  /**
+   * Real containers freeze before their packets are dropped. Changing the kernel's rules is slow, and a database would
+   * use that time to sync every write that it has acknowledged.
+   */
+  async #silenceUnpoweredMachines(): Promise<void> {
+    const { runtime, silenced } = this.#options
+    const runcThreads = this.#conditions.unpowered.map(machine => `${machine}/runc`).filter(thread => !this.#hasNoPower(thread))
+    await runtime.outages.begin(runcThreads, [])
+    await silenced?.(this.#conditions.unpowered)
   }
 
   /**
