@@ -50,3 +50,12 @@ t.test('there is no verdict without manifests, or without anything to call', { .
   const [deployment] = readFileSync('examples/mistakes/one-replica.yaml', 'utf8').split('---')
   t.match(chaosRun(['-'], deployment), { verdict: [2], report: { errors: [/nothing to call/] } })
 })
+
+t.test('a liveness probe that keeps a slow server from starting is named', { ...options }, async t => {
+  for (const name of ['traffic-before-listening', 'traffic-before-listening-fixed']) {
+    const manifests = readFileSync(`examples/mistakes/${name}.yaml`, 'utf8')
+      .replace('sleep 3', 'sleep 20')
+      .replace(/lifecycle:.*/, 'livenessProbe: { httpGet: { port: 80 }, periodSeconds: 1, terminationGracePeriodSeconds: 1 }')
+    t.strictSame(chaosRun(['-'], manifests).verdict, [1, 'liveness-probe'], name)
+  }
+})

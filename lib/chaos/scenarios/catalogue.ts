@@ -57,7 +57,7 @@ export function formatScenarioFile(scenario: Scenario, application: Application,
     seed: settings.seed,
     cluster: clusterFor(manifests, settings, nodes.length),
     manifests: manifestsFile,
-    readyWithin: seconds(readyWithinMs(workloads, settings)),
+    readyWithin: seconds(readyWithinMs(workloads, settings) + 3 * application.startupMs),
     diagnose: true,
     ...(probes.length > 0 && { probes: probes.map(probe => ('command' in probe ? probe : { ...probe, ...scenario.serviceProbeFields })) }),
     steps: [settings.workload === undefined ? { wait: '1s' } : { wait: { writes: 10 } }, ...steps, { wait: '3s' }]

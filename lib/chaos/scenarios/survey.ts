@@ -46,8 +46,27 @@ export function* surveyApplication(host: ExperimentHost, objects: readonly ApiOb
     const response = yield* client.apply(object, '')
     if (!response.ok) throw new Error(`${object.kind} ${object.metadata.name}: ${describeApiError(response.error)}`)
   }
-  const causes = yield* awaitReadiness(host, client, manifests.filter(isWorkload), settings)
-  if (causes.length > 0) return { causes, warnings: settings.runtime === 'runc' ? warnings : [standInProbeWarning, ...warnings] }
+  try {
+    yield* awaitReadiness(host, client, manifests.filter(isWorkload), settings)
+    const application = yield* inspect(host, client, { manifests, settings, warnings })
+    return { application: { ...application, startupMs: host.nowMs() - startedMs }, causes: [], warnings }
+  } catch (error) {
+    const causes = findProbeRestarts(yield* client.listAll<Pod>('pods'), yield* client.listAll<Event>('events.'))
+    if (causes.length === 0) throw error
+    if (settings.runtime !== 'runc') warnings.push(standInProbeWarning)
+    return { causes: causes.map(cause => ({ ...cause, failedCalls: 0 })), warnings }
+  }
+}
+
+function* inspect(
+  host: ExperimentHost,
+  client: ExperimentApiClient,
+  {
+    manifests,
+    settings,
+    warnings
+  }: { readonly manifests: readonly ApiObject[]; readonly settings: ScenarioSettings; readonly warnings: string[] }
+): Task<Omit<Application, 'startupMs'>> {
   const workloads = (yield* readBack<Workload>(client, manifests.filter(isWorkload))).filter(workload => replicasOf(workload) > 0)
   if (workloads.length === 0) throw new Error('the manifests run no pods: include a Deployment, StatefulSet or DaemonSet')
   const services = yield* readBack<Service>(
@@ -56,7 +75,7 @@ export function* surveyApplication(host: ExperimentHost, objects: readonly ApiOb
   )
   const probes = yield* chooseProbes(host, { services, pods: yield* client.listAll<Pod>('pods') }, settings, warnings)
   const budgets = yield* client.listAll<PodDisruptionBudget>('poddisruptionbudgets')
-  return { application: { manifests, workloads, services, budgets, probes, startupMs: host.nowMs() - startedMs }, causes, warnings }
+  return { manifests, workloads, services, budgets, probes }
 }
 
 /** Charts often include objects for other software, such as a ServiceMonitor. A misspelled built-in kind stays an error. */
@@ -81,7 +100,7 @@ function* awaitReadiness(
   client: ExperimentApiClient,
   workloads: readonly Workload[],
   settings: ScenarioSettings
-): Task<DiagnosedCause[]> {
+): Task<void> {
   const withinMs = readyWithinMs(workloads, settings)
   const deadlineMs = host.nowMs() + withinMs
   for (const object of workloads)
@@ -91,16 +110,14 @@ function* awaitReadiness(
       const isLate = host.nowMs() >= deadlineMs
       const pods = yield* client.listAll<Pod>('pods')
       const stuck = pods.filter(({ status }) =>
-        status?.containerStatuses?.some(({ ready, restartCount }) => !ready && (isLate || restartCount >= probeRestartsMax))
+        status?.containerStatuses?.some(({ ready, restartCount }) => !ready && restartCount >= probeRestartsMax)
       )
       const causes = stuck.length === 0 ? [] : findProbeRestarts(stuck, yield* client.listAll<Event>('events.'))
-      if (causes.length > 0) return causes.map(cause => ({ ...cause, failedCalls: 0 }))
-      if (!isLate) continue
+      if (!isLate && causes.length === 0) continue
       const advice = settings.runtime === 'runc' ? [] : ['If a pod needs its real image, add --runtime runc.']
       const head = `the application is not ready after ${formatDuration(withinMs)} without faults: ${text}`
       throw new Error([head, ...(yield* describeUnhealthyPods(client)), ...advice].join('\n'))
     }
-  return []
 }
 
 function* chooseProbes(
