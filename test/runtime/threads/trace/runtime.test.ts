@@ -99,12 +99,11 @@ test('the trace records a message lost to a cut, a pause, and a change of clock 
   await h.pause({ thread: b })
   await until('the pause is traced', () => lastOf(records, b)?.state === 'paused')
   await h.resume({ thread: b })
-  await h.runtime.setClockScale(3)
   await until('the resume is traced', () => lastOf(records, b)?.state === 'running')
-  t.hasStrict(
-    records.findLast(({ what: description }) => description === 'clock'),
-    { scale: 3 }
-  )
+  await h.runtime.setClockScale(3)
+  const scales = () => records.flatMap(record => (record.what === 'clock' ? [record.scale] : []))
+  await until('the change of speed is traced', () => scales().length > 1)
+  t.strictSame(scales(), [1, 3])
 })
 
 test(
