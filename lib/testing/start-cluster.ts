@@ -229,13 +229,21 @@ const responseTimeoutMs = 60_000
 const advanceTimeoutMs = 540_000
 
 /** Starts a cluster. Resolves when the API is serving and every node is Ready. If that fails, it cleans up and rejects. */
-export async function startCluster({ crds = [], ...options }: StartOptions = {}): Promise<RunningCluster> {
+export function startCluster(options: StartOptions = {}): Promise<RunningCluster> {
+  return startClusterProcess(options, [])
+}
+
+/** `nodeOptions` are passed to Node itself. */
+export async function startClusterProcess(
+  { crds = [], ...options }: StartOptions,
+  nodeOptions: readonly string[]
+): Promise<RunningCluster> {
   const definitions = readManifestFiles('crds', crds) // Report bad files before a cluster starts.
   // Keep the test runner's loaders and coverage out of the cluster's process.
   const { NODE_OPTIONS: _, NODE_V8_COVERAGE: __, ...env } = process.env
   const optionsJson = JSON.stringify({ historyMs: historyDefaultMs, ...options })
   const files = [...(usesRunc(options) ? [outerProcessUrl] : []), clusterProcessUrl].map(url => fileURLToPath(url))
-  const child = spawn(process.execPath, [...launchOptions(), ...files, optionsJson], {
+  const child = spawn(process.execPath, [...launchOptions(), ...nodeOptions, ...files, optionsJson], {
     ...survivesParent,
     stdio: 'pipe',
     env: launchEnv(env)

@@ -536,6 +536,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/explore/runner': {
     imports: [
       'lib/runtime/std',
+      'lib/runtime/threads',
       'lib/io/control/node',
       ...of('kubernetes', 'object yaml'),
       'lib/checkers',

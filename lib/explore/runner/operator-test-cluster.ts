@@ -2,7 +2,8 @@
 // because an operator that survives a reset keeps creating children.
 
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
-import { type Program, type RunningCluster, type StartOptions, startCluster } from '../../testing/index.js'
+import { sustainedLoadOptions } from '../../runtime/threads/index.js'
+import { type Program, type RunningCluster, type StartOptions, startClusterProcess } from '../../testing/index.js'
 import { type RecordedRun, secondStorageClass } from '../analysis/index.js'
 import { type Baseline, ClusterRecorder, fetchBaseline } from './cluster-recorder.js'
 import { faultRunners } from './inject-planned-faults.js'
@@ -55,7 +56,7 @@ export class ExploreWorker implements RunEnvironment {
 
   static async start(options: SearchOptions): Promise<ExploreWorker> {
     const defaults = options.cluster?.images?.length ? defaultsWithImages : clusterDefaults
-    const cluster = await startCluster({ ...defaults, ...options.cluster })
+    const cluster = await startClusterProcess({ ...defaults, ...options.cluster }, sustainedLoadOptions)
     try {
       // Real containers can run the commands, so they need no canned responses.
       if (options.cluster?.runtime !== 'runc') await cluster.answerExec([{}])

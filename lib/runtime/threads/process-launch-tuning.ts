@@ -24,6 +24,17 @@ export const launchEnv = (env: NodeJS.ProcessEnv): NodeJS.ProcessEnv => ({ [trim
 export const launchOptions = (processors = availableParallelism()): string[] =>
   processors < defaultPoolProcessorsMin ? [autoPoolSizeOption] : []
 
+/**
+ * V8 options for a cluster that works for minutes beside other clusters. They spend memory and startup time to save CPU
+ * time: each cluster optimizes the same code again, mostly by inlining, and small heaps are collected very often.
+ */
+export const sustainedLoadOptions: readonly string[] = [
+  '--no-turbo-inlining',
+  '--no-flush-bytecode',
+  '--min-semi-space-size=16',
+  '--initial-old-space-size=160'
+]
+
 /** Returns a shell script that applies the same settings and then execs `node`, which must be quoted as one shell word. */
 export const launchText = (node: string): string => `export ${trimThresholdVariable}="\${${trimThresholdVariable}:-${trimThresholdBytes}}"
 [ "$(getconf _NPROCESSORS_ONLN 2>/dev/null || echo ${defaultPoolProcessorsMin})" -ge ${defaultPoolProcessorsMin} ] || set -- ${autoPoolSizeOption} "$@"
