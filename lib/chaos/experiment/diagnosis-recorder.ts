@@ -1,23 +1,22 @@
 // Records what `diagnose: true` needs during a run, and then asks lib/chaos/diagnosis for the causes.
 
-import { healthOf } from '../../kubernetes/health/index.js'
 import type { Event, Pod, PodDisruptionBudget, Service } from '../../kubernetes/kinds/index.js'
 import { formatCount } from '../../runtime/std/index.js'
 import type { TracedObject } from '../../runtime/trace/index.js'
 import { type Diagnosis, diagnose, type Incident, PodHistories } from '../diagnosis/index.js'
-import { type ExperimentApiClient, selectAll } from './api-client.js'
+import { selectAll } from './api-client.js'
 import type { ExperimentProber } from './availability-prober.js'
 import { ExperimentRunError, type Task } from './cluster-interface.js'
-import { type ConditionResult, isHealthy } from './expected-condition.js'
+import type { ConditionResult } from './expected-condition.js'
 import type { ExperimentContext } from './preparation.js'
 import type { StepPeriod } from './step-executor.js'
+import { describeUnhealthyPods } from './unhealthy-pods.js'
 
 export interface ExperimentDiagnosis extends Diagnosis {
   /** Describes some of the pods that were unhealthy at the end. */
   readonly unhealthyPods: readonly string[]
 }
 
-const listedPodsMax = 3
 /** These faults make their whole target unavailable. */
 const lossActions = ['kill', 'crash', 'pause', 'partition', 'cut', 'terminate']
 
@@ -92,15 +91,4 @@ function toIncident({ step, targets, atMs, untilMs }: StepPeriod, nodes: readonl
   const pods = targets.filter(target => target.startsWith('pod/')).map(target => target.slice('pod/'.length))
   const keys = pods.map(pod => (pod.includes('/') ? pod : `default/${pod}`))
   return keys.length === 0 ? undefined : incident('pod', keys)
-}
-
-/** Returns a line for each of the first unhealthy pods, with its latest warning. */
-export function* describeUnhealthyPods(client: ExperimentApiClient): Task<string[]> {
-  const pods = (yield* client.listAll<TracedObject>('pods')).filter(pod => !isHealthy(pod) && pod.metadata.deletionTimestamp === undefined)
-  const events = pods.length === 0 ? [] : yield* client.listAll<Event>('events.')
-  return pods.slice(0, listedPodsMax).map(pod => {
-    const { level, text, reason } = healthOf(pod)
-    const warning = events.findLast(({ type, involvedObject }) => type === 'Warning' && involvedObject.uid === pod.metadata.uid)
-    return [`pod/${pod.metadata.name}`, text, (level === 'bad' && reason) || warning?.message].filter(Boolean).join(': ')
-  })
 }

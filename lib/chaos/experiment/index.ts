@@ -19,7 +19,6 @@ export {
   type SubmittedExperiment,
   seedDefault
 } from './dashboard-submitted-experiment.js'
-export { describeUnhealthyPods } from './diagnosis-recorder.js'
 export {
   durationMsMax,
   type Experiment,
@@ -39,3 +38,4 @@ export { readProbeFlag } from './probe-parser.js'
 export { checkProbeBounds, type ExperimentCheck, type ExperimentReport, rejectedReport, reportLines } from './report.js'
 export { adaptToSharedCluster } from './reuse-dashboard-cluster.js'
 export { ExperimentRun, rejectCommands, rejectWorkload, tickMs } from './run-experiment.js'
+export { describeUnhealthyPods } from './unhealthy-pods.js'

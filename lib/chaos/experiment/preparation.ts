@@ -12,6 +12,7 @@ import { type ConditionResult, isHealthy, type ObjectSelection } from './expecte
 import { type ActionStep, type Experiment, flattenSteps, type Manifest } from './experiment.js'
 import type { StepExecutor } from './step-executor.js'
 import { pathInFault } from './step-parser.js'
+import { describeUnhealthyPods } from './unhealthy-pods.js'
 import type { WorkloadRunner } from './workload/workload-runner.js'
 
 export interface ExperimentContext {
@@ -42,7 +43,9 @@ export function* prepare(experiment: Experiment, context: ExperimentContext): Ta
   yield* checkNames(experiment, context)
   for (const manifest of experiment.manifests.filter(({ object }) => awaitedKinds.includes(object.kind))) {
     const { holds, text } = yield* observer.pollUntil(() => checkReadiness(client, manifest), true, experiment.readyWithinMs)
-    if (!holds) throw new ExperimentRunError(`not ready after ${formatDuration(experiment.readyWithinMs)}: ${text}`, manifest.path)
+    if (holds) continue
+    const head = `not ready after ${formatDuration(experiment.readyWithinMs)}: ${text}`
+    throw new ExperimentRunError([head, ...(yield* describeUnhealthyPods(client))].join('\n'), manifest.path)
   }
   yield* checkTargets(context.host, earlySteps, true)
   for (const prober of probers) {

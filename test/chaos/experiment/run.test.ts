@@ -134,3 +134,16 @@ t.test('an experiment that injects a fault but checks nothing ends with an error
   t.equal(result, 'error')
   t.match(errors[0], /^nothing was checked/)
 })
+
+t.test('if the application does not start, the error gives the reason for its pods', async t => {
+  const spec = '{ nodeSelector: { disk: ssd }, containers: [{ name: db, image: redis }] }'
+  const { result, errors } = await runExperiment(`${smallCluster}readyWithin: 5s
+manifests:
+  - apiVersion: apps/v1
+    kind: StatefulSet
+    metadata: { name: db }
+    spec: { selector: { matchLabels: { app: db } }, template: { metadata: { labels: { app: db } }, spec: ${spec} } }
+steps: [{ wait: 1s }]`)
+  t.equal(result, 'error')
+  t.match(errors[0], /not ready after 5\.0s: StatefulSet db: 0 of 1 ready\npod\/db-0: .*node affinity\/selector/)
+})
