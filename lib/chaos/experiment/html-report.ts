@@ -68,7 +68,7 @@ function renderRun(run: ExperimentReport, title: string, isOnlyRun: boolean): st
   const heading = question || file
   const findings = checks
     .filter(check => check.result === 'failed' || (check.group === 'workload' && check.result === 'passed'))
-    .map(({ group, name, detail }) => (group === 'workload' ? detail : `${name}: ${detail}`))
+    .map(({ group, name, detail }) => (group === 'workload' || group === 'diagnosis' ? detail : `${name}: ${detail}`))
   return `<section>
 ${heading === title ? '' : `<h2>${escapeHtml(heading)}</h2>`}
 <p class="verdict result-${result}"><b>${verdicts[result]}</b>\n${escapeHtml([...findings, ...errors].join('\n'))}</p>

@@ -26,3 +26,9 @@ t.test('the page of a long run is bounded, counts every call, and shows a single
   t.ok(page.length < 600_000)
   t.match(page, /49999 succeeded.* 1 acknowledged, but lost/)
 })
+
+t.test('a failed diagnosis begins with its causes, and not with the claim that failed', async t => {
+  const check = { group: 'diagnosis', name: 'no outage', line: 1, result: 'failed', atMs: 0, tookMs: 0, detail: 'one replica' } as const
+  const run = { ...rejectedReport({ file: 'x.yaml', host: 'threads', seed: 1 }, ''), result: 'failed' as const, checks: [check] }
+  t.match(renderHtmlReport({ title: 'x', runs: [run] }), /<b>Failed<\/b>\none replica/)
+})
