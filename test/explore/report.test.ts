@@ -180,7 +180,10 @@ t.test('an id from an earlier release still accepts its findings, with a notice 
 })
 
 t.test('a pass says what was not tried, and how many differences were excused', async t => {
-  t.match(formatReportText(report({ excused: ['a', 'b'] })), /Not tried: each field \(--fields\), updates .*\nExcused: 2 differences/s)
+  t.match(
+    formatReportText(report({ excused: ['a', 'b'] })),
+    /Not tried: each field \(--fields\), updates .*periodic\s+reads.*\nExcused: 2 differences/s
+  )
 })
 
 t.test('there is no verdict if failed calls may explain a difference', async t => {

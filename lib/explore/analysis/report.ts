@@ -203,7 +203,8 @@ function notTriedOf({ plans, rejectedFields, rights }: ExplorationResult, select
     lacks('update') && 'updates (--resize, or add a step that changes an object)',
     lacks('leader') && 'leader changes',
     lacks('upgrade') && 'upgrades (--upgrade-from)',
-    rights === undefined && 'permissions (--rbac)'
+    rights === undefined && 'permissions (--rbac)',
+    !isAboutFields && 'failures of periodic reads or of calls to the application'
   ].filter(text => text !== false)
 }
 
