@@ -1,7 +1,7 @@
 // Tests when a plan may continue the run of another plan.
 
 import t from 'tap'
-import { comesAfter, endsLike, hasFullyRecovered, learnReference, mergeSteps, type PlanKind } from '../../lib/explore/analysis/index.js'
+import { continuationCost, endsLike, findReusableEnd, learnReference, mergeSteps, type PlanKind } from '../../lib/explore/analysis/index.js'
 import { RunScript } from './fake-run-builder.js'
 
 type Work = (script: RunScript) => unknown
@@ -38,7 +38,7 @@ t.test('a run is continued only if it is healthy and has left no trace', async t
   ]
   for (const [title, work, ...expected] of rows)
     t.strictSame(
-      [hasFullyRecovered(reference, runWith(work, 'refuse')), endsLike(reference, runWith(work), runWith(noop))],
+      [findReusableEnd(reference, runWith(work, 'refuse')) !== undefined, endsLike(reference, runWith(work), runWith(noop))],
       expected,
       title
     )
@@ -51,18 +51,41 @@ t.test("a dropped false is no trace in the user's spec, but it is one in a child
 })
 
 t.test('a run with a lasting fault or without a plan is never continued', async t => {
-  for (const kind of ['kill', 'down', 'leader', 'upgrade', 'rest', 'silent', 'old-list', 'drift', undefined] as const)
-    t.notOk(hasFullyRecovered(reference, runWith(noop, kind)), kind)
+  for (const kind of ['leader', 'upgrade', 'rest', 'silent', 'drift', undefined] as const)
+    t.equal(findReusableEnd(reference, runWith(noop, kind)), undefined, kind)
 })
 
-t.test('only a plan for a later step continues a run, unless it is an upgrade', async t => {
+t.test("a run's end says whether the operator has restarted, and whether its last step has notes", async t => {
+  const end = { steps: ['start', 'create', 'change'], lastStep: 'change', hasRestarted: false, hasNotesInLastStep: false }
+  const kill: Work = s => Object.assign(s.facts, { marks: [{ what: 'ended' }] })
+  const repeatCommand: Work = s => [s.exec('web-0', 'reload'), s.exec('web-0', 'reload')]
+  const withCommand = learnReference([1, 2, 3].map(() => runWith(s => s.exec('web-0', 'reload')))).reference
+  t.strictSame(findReusableEnd(reference, runWith(noop, 'refuse')), end)
+  t.strictSame(findReusableEnd(reference, runWith(kill, 'kill')), { ...end, hasRestarted: true })
+  t.strictSame(findReusableEnd(withCommand, runWith(repeatCommand, 'refuse')), { ...end, hasNotesInLastStep: true })
+})
+
+t.test('a plan continues a run that has not passed its fault, and needs the memory unless it erases it', async t => {
+  const end = { steps: ['start', 'create', 'change', 'delete', 'again'], lastStep: 'change' }
   const rows = [
-    ['kill', 'delete', true],
-    ['kill', 'change', false],
-    ['kill', 'create', false],
-    ['upgrade', 'delete', false]
+    ['refuse', 'delete', {}, 0],
+    ['refuse', 'again', {}, 1],
+    ['refuse', 'change', {}, undefined],
+    ['refuse', 'delete', { hasNotesInLastStep: true }, 0],
+    ['refuse', 'delete', { hasRestarted: true }, undefined],
+    ['kill', 'delete', {}, 0.5],
+    ['kill', 'delete', { hasRestarted: true }, 0],
+    ['kill', 'change', { hasRestarted: true }, undefined],
+    ['drift', 'change', {}, 0],
+    ['drift', 'change', { hasNotesInLastStep: true }, undefined],
+    ['drift', 'change', { hasRestarted: true }, undefined],
+    ['old-list', 'change', { hasRestarted: true }, 0],
+    ['old-list', 'delete', { hasRestarted: true }, 1],
+    ['old-list', 'create', {}, undefined],
+    ['upgrade', 'delete', {}, undefined]
   ] as const
-  for (const [kind, step, expected] of rows) t.equal(comesAfter({ kind, step }, runWith(noop)), expected, `${kind}:${step}`)
+  for (const [kind, step, facts, expected] of rows)
+    t.equal(continuationCost({ kind, step }, { ...end, ...facts }), expected, `${kind}:${step} ${Object.keys(facts)}`)
 })
 
 t.test('merged steps keep their writes and the last state, but not the failed requests of an earlier plan', async t => {

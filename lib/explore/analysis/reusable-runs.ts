@@ -13,27 +13,58 @@ import { isDroppedZeroValue } from './updates/benign-update-differences.js'
 import { isUserObject } from './updates/check-whether-spec-works.js'
 import { differencesFromFreshStart } from './updates/update-comparison.js'
 
-/** These faults leave another process, a later time or another history behind. */
-const lastingKinds: readonly PlanKind[] = ['kill', 'down', 'leader', 'upgrade', 'rest', 'silent', 'old-list', 'drift']
+/** These faults leave a second process, a later time or another history behind. */
+const lastingKinds: readonly PlanKind[] = ['leader', 'upgrade', 'rest', 'silent', 'drift']
+/** These faults erase the operator's memory, so it does not matter to them whether an earlier plan has done that too. */
+const restartingKinds: readonly PlanKind[] = ['kill', 'down', 'old-list']
+/** These faults begin when their step has settled, so they can follow another plan of the same step. */
+const afterStepKinds: readonly PlanKind[] = ['old-list', 'drift']
 
 const isHealthy = ({ steps, exits, log }: RecordedRun): boolean =>
   steps.every(({ isAtRest, isUnseen, refusal, restart }) => isAtRest && !isUnseen && (refusal ?? restart) === undefined) &&
   exits.length === 0 &&
   findPanics(log).length === 0
 
-/** Whether a run with a fault plan has left no trace, so that it would also pass as a run without a fault. */
-export function hasFullyRecovered(reference: Reference, run: RecordedRun): boolean {
-  const { plan, fired: _, ...withoutFault } = run
-  if (plan === undefined || lastingKinds.includes(plan.kind) || !isHealthy(run)) return false
-  const { step, state } = lastSampleOf(reference, run)
-  const expected = reference.steps.get(step.name)
-  if (expected === undefined || differencesOf(reference, expected, state).length > 0) return false
-  return findAnomalies(reference, withoutFault).every(({ isNote }) => isNote)
+/** Describes where a run has ended, for the plans that might continue it. */
+export interface RunEnd {
+  /** The names of all steps of the reference. */
+  readonly steps: readonly string[]
+  readonly lastStep: string
+  readonly hasRestarted: boolean
+  /** A second fault in the last step would be blamed for these notes. */
+  readonly hasNotesInLastStep: boolean
 }
 
-/** An upgrade never comes after another plan, because the old version runs its earlier steps. */
-export const comesAfter = ({ kind, step }: Plan, { steps }: RecordedRun): boolean =>
-  kind !== 'upgrade' && !steps.some(({ name }) => name === step)
+/** Returns undefined unless the run's fault has left no trace, so that the run would also pass as one without a fault. */
+export function findReusableEnd(reference: Reference, run: RecordedRun): RunEnd | undefined {
+  const { plan, fired: _, ...withoutFault } = run
+  if (plan === undefined || lastingKinds.includes(plan.kind) || !isHealthy(run)) return undefined
+  const { step, state } = lastSampleOf(reference, run)
+  const expected = reference.steps.get(step.name)
+  if (expected === undefined || differencesOf(reference, expected, state).length > 0) return undefined
+  const anomalies = [...findAnomalies(reference, run), ...findAnomalies(reference, withoutFault)]
+  if (!anomalies.every(({ isNote }) => isNote)) return undefined
+  return {
+    steps: [...reference.steps.keys()],
+    lastStep: step.name,
+    hasRestarted: run.marks.some(({ what }) => what === 'ended'),
+    hasNotesInLastStep: anomalies.some(anomaly => anomaly.step === step.name)
+  }
+}
+
+/**
+ * Returns how much it wastes if the plan continues the run, or undefined if it cannot. Each step that lies between them
+ * is waste. So is a restart of an operator that still has its memory, because more plans can use such a run.
+ */
+export function continuationCost({ kind, step }: Plan, end: RunEnd): number | undefined {
+  const isRestarting = restartingKinds.includes(kind)
+  // In an upgrade, the old version runs the earlier steps.
+  if (kind === 'upgrade' || (end.hasRestarted && !isRestarting)) return undefined
+  const stepsAhead = end.steps.indexOf(step) - end.steps.indexOf(end.lastStep)
+  const isAfterStep = afterStepKinds.includes(kind)
+  if (stepsAhead < (isAfterStep && !end.hasNotesInLastStep ? 0 : 1)) return undefined
+  return (isAfterStep ? stepsAhead : stepsAhead - 1) + (isRestarting && !end.hasRestarted ? 0.5 : 0)
+}
 
 /** Whether both runs end in the same state. */
 export function endsLike(reference: Reference, run: RecordedRun, other: RecordedRun): boolean {

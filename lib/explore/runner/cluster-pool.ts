@@ -12,14 +12,14 @@ import type { RunSpec } from './run-recorder.js'
 
 export type JobPriority = 'first' | 'in-turn' | 'last'
 
-/** Whether a job can begin where this run ended. */
-export type CanContinue = (run: RecordedRun) => boolean
+/** Returns undefined if a job cannot begin where this run ended. Otherwise, the job with the lowest cost continues the run. */
+export type ContinuationCost = (run: RecordedRun) => number | undefined
 
 interface Job {
   /** Called when the job starts, so that the spec reflects everything learned by then. */
   spec(): RunSpec
   readonly signal: AbortSignal
-  readonly canContinue: CanContinue | undefined
+  readonly costAfter: ContinuationCost | undefined
   failures: number
   resolve(result: RunResult): void
   reject(error: unknown): void
@@ -64,9 +64,9 @@ export class ClusterPool {
   }
 
   /** Queues a run. If the signal is aborted while the run is queued, the promise rejects only when the run leaves the queue. */
-  run(spec: () => RunSpec, priority: JobPriority, signal: AbortSignal, canContinue?: CanContinue): Promise<RunResult> {
+  run(spec: () => RunSpec, priority: JobPriority, signal: AbortSignal, costAfter?: ContinuationCost): Promise<RunResult> {
     return new Promise((resolve, reject) => {
-      this.#queues[priority].push({ spec, signal, canContinue, failures: 0, resolve, reject })
+      this.#queues[priority].push({ spec, signal, costAfter, failures: 0, resolve, reject })
       this.#startNextJob()
     })
   }
@@ -150,8 +150,9 @@ export class ClusterPool {
   #takeContinuation(signal: AbortSignal, run: RecordedRun): Job | undefined {
     if (signal.aborted || this.#freeSlots < 0 || this.#queues.first.length > this.size) return undefined
     const queue = this.#queues['in-turn']
-    const at = queue.findIndex(job => job.signal === signal && job.canContinue?.(run))
-    return at < 0 ? undefined : queue.splice(at, 1)[0]
+    const costs = queue.map(job => (job.signal === signal ? job.costAfter?.(run) : undefined) ?? Number.POSITIVE_INFINITY)
+    const lowest = costs.reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY)
+    return Number.isFinite(lowest) ? queue.splice(costs.indexOf(lowest), 1)[0] : undefined
   }
 
   /** Retries or rejects a failed job. An unrecognized error is blamed on the input only if no run with that input has succeeded yet. */

@@ -18,8 +18,7 @@ const silenceMs = 70 * 60_000
 export async function passIdleTime(runner: StepRunner): Promise<void> {
   const { record, recorder, clock, spec, signal } = runner
   const { restMs = restDefaultMs } = runner.environment.options
-  await runner.startStep()
-  if (!(await runner.waitForStepEnd())) return void (await runner.closeStep(false))
+  if (!(await runner.settleStep())) return void (await runner.closeStep(false))
   runner.recordFired()
   const hasAnomaly = recorder.memoize(() =>
     findAnomalies(spec.reference as Reference, record.toRun(record.stepsSoFar)).some(({ isNote }) => !isNote)

@@ -147,8 +147,7 @@ async function breakWatches(runner: StepRunner, plan: Plan): Promise<void> {
 
 /** Runs the step without a fault and, if it ends as expected, calls `action` within the same step. */
 async function afterStepSettles(runner: StepRunner, action: () => Promise<void>): Promise<void> {
-  await runner.startStep()
-  if (!(await runner.waitForStepEnd())) return void (await runner.closeStep(false))
+  if (!(await runner.settleStep())) return void (await runner.closeStep(false))
   await action()
   await runner.finishStep()
 }

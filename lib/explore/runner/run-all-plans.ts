@@ -5,13 +5,13 @@ import { memoizeByObject } from '../../runtime/std/index.js'
 import {
   acceptingIdsOf,
   accountForFailedCalls,
-  comesAfter,
+  continuationCost,
   estimateTimeLeftMs,
   type Finding,
   findAnomalies,
   findExcusedDifferences,
   findReferenceDefects,
-  hasFullyRecovered,
+  findReusableEnd,
   type Plan,
   type PlanKind,
   type RecordedRun,
@@ -19,7 +19,7 @@ import {
   usualTimerMsMax
 } from '../analysis/index.js'
 import { AnomalyConfirmer, type TrialRunner } from './anomaly-confirmation.js'
-import type { CanContinue, ClusterPool, JobPriority } from './cluster-pool.js'
+import type { ClusterPool, ContinuationCost, JobPriority } from './cluster-pool.js'
 import { summarizeError } from './explore-error.js'
 import type { LateWrite, LearnedReference } from './learn-from-fault-free-runs.js'
 import type { RunResult } from './operator-test-cluster.js'
@@ -69,7 +69,7 @@ export class Search implements TrialRunner {
   readonly #announcedIds = new Set<string>()
   readonly #abortController = new AbortController()
   readonly #signal: AbortSignal
-  readonly #hasRecovered = memoizeByObject((run: RecordedRun) => hasFullyRecovered(this.trials.reference, run))
+  readonly #endOf = memoizeByObject((run: RecordedRun) => findReusableEnd(this.trials.reference, run))
   hasFindings = false
   #done = 0
   #confirmedByMs = 0
@@ -129,8 +129,8 @@ export class Search implements TrialRunner {
     })
   }
 
-  async run(spec: () => Omit<RunSpec, 'reference'>, priority: JobPriority = 'first', canContinue?: CanContinue): Promise<RecordedRun> {
-    return (await this.#run(spec, priority, canContinue)).run
+  async run(spec: () => Omit<RunSpec, 'reference'>, priority: JobPriority = 'first', costAfter?: ContinuationCost): Promise<RecordedRun> {
+    return (await this.#run(spec, priority, costAfter)).run
   }
 
   confirmTimeoutFor(run: RecordedRun): number {
@@ -150,17 +150,21 @@ export class Search implements TrialRunner {
     if (plan !== undefined) this.#recoveryMs.set(plan.kind, Math.max(this.#recoveryMs.get(plan.kind) ?? 0, silenceMs + timerMarginMs))
   }
 
-  #run(spec: () => Omit<RunSpec, 'reference'>, priority: JobPriority, canContinue?: CanContinue): Promise<RunResult> {
-    return this.#context.pool.run(() => ({ ...spec(), reference: this.trials.reference }), priority, this.#signal, canContinue)
+  #run(spec: () => Omit<RunSpec, 'reference'>, priority: JobPriority, costAfter?: ContinuationCost): Promise<RunResult> {
+    return this.#context.pool.run(() => ({ ...spec(), reference: this.trials.reference }), priority, this.#signal, costAfter)
   }
 
   /** A plan whose fault does not fire is retried once, after all other plans have run. */
   async #runPlan(plan: Plan): Promise<void> {
     const spec = () => ({ plan, patienceMs: Math.max(this.shortTimeoutMs, this.#recoveryMs.get(plan.kind) ?? 0) })
+    const costAfter: ContinuationCost = earlier => {
+      const end = this.#endOf(earlier)
+      return end && continuationCost(plan, end)
+    }
     const evaluations: Promise<unknown>[] = []
     for (const priority of ['in-turn', 'last'] as const) {
       try {
-        const run = await this.run(spec, priority, earlier => comesAfter(plan, earlier) && this.#hasRecovered(earlier))
+        const run = await this.run(spec, priority, costAfter)
         this.#results.set(plan, { plan, outcome: run.fired === undefined ? 'not-fired' : 'passed', ms: run.ms })
         const checks = [...this.#checkLateWrites(run.steps.map(({ name }) => name)), this.#evaluate(run)]
         evaluations.push(...checks.map(check => check.catch(error => this.#recordFailure(plan, error))))

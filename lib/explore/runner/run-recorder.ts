@@ -66,6 +66,9 @@ export class RunRecord {
   readonly #marks: TimelineMark[] = []
   readonly #violations = new Map<string, RecordedRun['broken'][number]>()
   #startedMs = performance.now()
+  #closedPhase: RunRecord['openPhase']
+  /** The calls that failed in the current step before it was reopened. */
+  #earlierFailedCalls: NonNullable<RecordedStep['failedCalls']> = []
 
   constructor(spec: RunSpec, options: SearchOptions, recorder: ClusterRecorder, exits: RecordedRun['exits']) {
     this.#spec = spec
@@ -73,6 +76,7 @@ export class RunRecord {
     this.#recorder = recorder
     this.#exits = exits
     this.openPhase = this.#newPhase()
+    this.#closedPhase = this.openPhase
   }
 
   get watched(): string[] {
@@ -109,6 +113,12 @@ export class RunRecord {
     this.#startedMs = performance.now()
   }
 
+  /** Reopens the step that ended last, so that what follows counts as part of it. */
+  reopenStep(): void {
+    this.#earlierFailedCalls = this.steps.pop()?.failedCalls ?? []
+    this.openPhase = this.#closedPhase
+  }
+
   mark(what: TimelineMark['what'], text: string, atMs = Date.now()): void {
     this.#marks.push({ atMs, what, text })
   }
@@ -131,15 +141,18 @@ export class RunRecord {
       if (!this.#violations.has(violation.guarantee)) this.#violations.set(violation.guarantee, { ...violation, step })
   }
 
-  endStep(isUnseen: boolean, unwatched: readonly string[] = [], failedCalls: RecordedStep['failedCalls'] = []): void {
+  endStep(isUnseen: boolean, unwatched: readonly string[] = [], newFailedCalls: RecordedStep['failedCalls'] = []): void {
     const invariants = Object.entries(this.#options.eventually ?? {})
     const kept = invariants.filter(([, invariant]) => !invariant(this.#recorder.checker.snapshot)).map(([guarantee]) => guarantee)
     const reads = this.#spec.plan === undefined ? this.#recorder.readsSince(this.openPhase.from) : []
+    const failedCalls = [...this.#earlierFailedCalls, ...newFailedCalls]
     this.push({ ...(this.stepsSoFar.at(-1) as RecordedStep), isUnseen, kept, unwatched, reads, failedCalls })
   }
 
   push(step: RecordedStep): void {
     this.steps.push(step)
+    this.#earlierFailedCalls = []
+    this.#closedPhase = this.openPhase
     this.openPhase = this.#newPhase()
   }
 

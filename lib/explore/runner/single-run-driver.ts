@@ -46,6 +46,8 @@ export class StepRunner implements RunState {
   #trigger: { readonly rule: RuleHandle; action(): unknown } | undefined
   #responseDelayRule: RuleHandle | undefined
   #hasWrongState = false
+  /** Set if the current plan begins after a step that an earlier plan has already run. */
+  #isStepReopened = false
   /** The error if a step failed because of kabuki itself. The run then gives no information about the operator or the step. */
   #failure: unknown
 
@@ -96,6 +98,8 @@ export class StepRunner implements RunState {
     const shared = steps.findIndex((step, at) => !isDeepStrictEqual(step, this.spec.route?.steps[at]))
     if (shared >= 0) this.#script.splice(1, Number.POSITIVE_INFINITY, ...userSteps(steps))
     this.record.continueWith(spec, shared < 0 ? this.record.steps.length : 1 + shared)
+    this.#isStepReopened = spec.plan?.step === this.record.step.name
+    if (this.#isStepReopened) this.record.reopenStep()
     this.spec = spec
     this.#trigger = undefined
   }
@@ -126,7 +130,14 @@ export class StepRunner implements RunState {
       })
   }
 
-  waitForStepEnd(): Promise<boolean> {
+  /** Runs the plan's step without closing it, and resolves to whether it ended as expected. */
+  async settleStep(): Promise<boolean> {
+    if (this.#isStepReopened) return true
+    await this.startStep()
+    return this.#waitForStepEnd()
+  }
+
+  #waitForStepEnd(): Promise<boolean> {
     return waitForStepEnd(this, this.record.step.name === this.environment.options.steps.at(-1)?.name)
   }
 
@@ -135,7 +146,7 @@ export class StepRunner implements RunState {
     const { omitted, lastStep, lateWaitMs } = this.spec
     const { name } = this.record.step
     if (name === omitted) return this.skipStep()
-    const isAsExpected = await this.waitForStepEnd()
+    const isAsExpected = await this.#waitForStepEnd()
     if (isAsExpected && name === lastStep && lateWaitMs !== undefined) this.lateWrites = await waitForLateWrites(this, lateWaitMs)
     return this.closeStep(isAsExpected)
   }

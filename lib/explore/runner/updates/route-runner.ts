@@ -2,7 +2,7 @@
 
 import { memoizeByObject } from '../../../runtime/std/index.js'
 import { canLeaveStep, endsLike, evaluateUpdate, type RecordedRun, type Reference } from '../../analysis/index.js'
-import type { CanContinue, JobPriority } from '../cluster-pool.js'
+import type { ContinuationCost, JobPriority } from '../cluster-pool.js'
 import type { WorkloadStep } from '../options-progress-and-result.js'
 import type { CustomSteps, RunSpec } from '../run-recorder.js'
 import { freshSteps, type UpdateRoutes, undoStepName } from './update-plans.js'
@@ -10,7 +10,7 @@ import { freshSteps, type UpdateRoutes, undoStepName } from './update-plans.js'
 export interface RunQueue {
   readonly trials: { readonly reference: Reference }
   readonly shortTimeoutMs: number
-  run(spec: () => Omit<RunSpec, 'reference'>, priority: JobPriority, canContinue?: CanContinue): Promise<RecordedRun>
+  run(spec: () => Omit<RunSpec, 'reference'>, priority: JobPriority, costAfter?: ContinuationCost): Promise<RecordedRun>
 }
 
 export class RouteRunner {
@@ -18,7 +18,7 @@ export class RouteRunner {
   readonly #userSteps: readonly WorkloadStep[]
   #sampleRun: Promise<RecordedRun> | undefined
   /** Whether a run has undone its update and is back in the sample's state. */
-  #isBackAtSample: CanContinue = () => false
+  #isBackAtSample: (run: RecordedRun) => boolean = () => false
 
   constructor(queue: RunQueue, userSteps: readonly WorkloadStep[]) {
     this.#queue = queue
@@ -56,8 +56,9 @@ export class RouteRunner {
 
   /** Updates the sample and undoes that, before a fresh start has shown what to expect. It continues the run of another edit if it can. */
   runEditOfSample({ updated }: UpdateRoutes): Promise<RecordedRun> {
-    const isBack: CanContinue = run => this.#isBackAtSample(run)
-    return this.#queue.run(() => ({ route: this.#routeOf(updated, isBack), patienceMs: this.#queue.shortTimeoutMs }), 'in-turn', isBack)
+    const isBack = (run: RecordedRun): boolean => this.#isBackAtSample(run)
+    const spec = () => ({ route: this.#routeOf(updated, isBack), patienceMs: this.#queue.shortTimeoutMs })
+    return this.#queue.run(spec, 'in-turn', run => (isBack(run) ? 0 : undefined))
   }
 
   /** While the steps match the user's, the reference determines when each is finished. `isDone` decides for the remaining steps. */
