@@ -1,4 +1,5 @@
 import * as fs from 'node:fs'
+import type { Socket } from 'node:net'
 import * as os from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
@@ -79,6 +80,22 @@ t.test('the control socket is private to its owner and responds to each line', a
     { result: { method: 'one' } }
   )
   await close()
+})
+
+t.test('consecutive requests share a connection, and reach a cluster that has replaced the last one', async t => {
+  const socket = controlSocketPath(newDirectory())
+  const connections: Socket[] = []
+  const close = await listenOnLocalSocket(socket, connection => {
+    const number = connections.push(connection)
+    connection.on('data', () => connection.write(`{"result":${number}}\n`))
+  })
+  const call = () => callControl(socket, { method: 'ping', params: {} }, timeoutMs)
+  t.strictSame([await call(), await call()], [1, 1])
+  connections[0].destroy() // The client has no turn in which to notice this.
+  t.equal(await call(), 2)
+  connections[1].destroy()
+  await close()
+  await t.rejects(call(), /no cluster listens/)
 })
 
 t.test('concurrent clients get their own responses, and an oversized request closes only its connection', async t => {

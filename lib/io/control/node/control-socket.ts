@@ -4,11 +4,10 @@
 
 import { createHash } from 'node:crypto'
 import * as fs from 'node:fs'
-import * as net from 'node:net'
+import type * as net from 'node:net'
 import * as os from 'node:os'
 import * as path from 'node:path'
 import {
-  connectToLocalSocket,
   fitsSocketPath,
   hasUnixSockets,
   listenOnLocalSocket,
@@ -132,46 +131,4 @@ async function reply(line: string, handle: (request: ControlRequest) => Promise<
     response = { error: error instanceof Error ? error.message : String(error) }
   }
   return `${JSON.stringify(response)}\n`
-}
-
-/** No cluster is listening on the socket. */
-export class NotRunning extends Error {}
-
-/** Sends one request to a running cluster. */
-export function callControl(socketPath: string, request: ControlRequest, timeoutMs: number): Promise<unknown> {
-  return new Promise((resolve, reject) => {
-    const connection = new net.Socket()
-    const timer = setTimeout(() => fail(new Error(`no response within ${timeoutMs} ms`)), timeoutMs)
-    let received = ''
-    const fail = (error: Error): void => {
-      clearTimeout(timer)
-      connection.destroy()
-      reject(error)
-    }
-    const onError = (error: NodeJS.ErrnoException): void => {
-      const absent = ['ENOENT', 'ENOTDIR', 'ECONNREFUSED', 'ENOTSOCK'].includes(error.code ?? '')
-      const isOtherUser = error.code === 'EACCES' || error.code === 'EPERM'
-      if (absent) fail(new NotRunning(`no cluster listens at ${socketPath}`))
-      else
-        fail(
-          isOtherUser ? new Error(`the cluster at ${path.dirname(socketPath)} belongs to another user: only that user can reach it`) : error
-        )
-    }
-    const onData = (chunk: string): void => {
-      received += chunk
-      const end = received.indexOf('\n')
-      if (end < 0) return
-      clearTimeout(timer)
-      connection.removeAllListeners('close')
-      connection.end()
-      const response = JSON.parse(received.slice(0, end)) as ControlReply
-      if ('error' in response) reject(new Error(response.error))
-      else resolve(response.result)
-    }
-    connectToLocalSocket(socketPath, connection).then(() => {
-      connection.on('error', onError).on('close', () => fail(new NotRunning('the cluster ended')))
-      connection.setEncoding('utf8').on('data', onData)
-      connection.write(`${JSON.stringify(request)}\n`)
-    }, onError)
-  })
 }

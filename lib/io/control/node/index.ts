@@ -1,11 +1,10 @@
 // The socket through which commands and the control port (port.ts) reach a running cluster.
 
+export { callControl, NotRunning } from './control-client.js'
 export {
   type ControlRequest,
-  callControl,
   controlSocketPath,
   isControlFolder,
-  NotRunning,
   removeControlSocket,
   serveControl,
   serveControlInDataDir

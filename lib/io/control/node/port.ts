@@ -2,7 +2,7 @@
 
 import { type DeferredReply, definePort, type PortFactory, reject } from '../../../runtime/actor/index.js'
 import type { ControlProtocol } from '../index.js'
-import { callControl } from './control-socket.js'
+import { callControl } from './control-client.js'
 
 interface ControlEvents {
   answered(event: { readonly deferredReply: DeferredReply<unknown>; readonly outcome: unknown }): void
