@@ -20,7 +20,7 @@ t.test('explore() replaces a cluster that dies before the first run', longTest, 
   }
   const report = await explore({ ...example, setup })
   t.ok(report.ok && clusters > 1, report.text)
-  t.match(report.notices.join(), "kabuki's own cluster failed")
+  t.match(report.notices.join(), /kabuki's own cluster failed: \w/)
 })
 
 t.test('explore() reports repeated connection resets as overload, not as an input error', longTest, async t => {

@@ -5,7 +5,7 @@
 import { availableParallelism } from 'node:os'
 import { type PermissionReport, PermissionTracker, type RecordedRun } from '../analysis/index.js'
 import { ExploreError } from './explore-error.js'
-import { detectOverload, internalFailureError, isCausedByLoad } from './machine-overload-detection.js'
+import { detectOverload, internalFailureError, isCausedByLoad, rootCauseOf } from './machine-overload-detection.js'
 import { ExploreWorker, type RunResult } from './operator-test-cluster.js'
 import type { SearchOptions } from './options-progress-and-result.js'
 import type { RunSpec } from './run-recorder.js'
@@ -168,7 +168,9 @@ export class ClusterPool {
         this.spare = 0
       }
       if (isInternal && this.#retries++ === 0)
-        this.notice(`A run is repeated because kabuki's own cluster failed. ${overload ?? ''}`.trim())
+        this.notice(
+          `A run is repeated because kabuki's own cluster failed: ${(rootCauseOf(error) as Error).message}. ${overload ?? ''}`.trim()
+        )
       this.#queues.first.push(job)
     }
   }

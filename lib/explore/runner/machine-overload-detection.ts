@@ -18,7 +18,8 @@ const measureMsMax = 300
 const shareMin = 0.3
 
 /** An error may be wrapped in one that names the file that was being applied. */
-const rootCauseOf = (error: unknown): unknown => (error instanceof Error && error.cause instanceof Error ? rootCauseOf(error.cause) : error)
+export const rootCauseOf = (error: unknown): unknown =>
+  error instanceof Error && error.cause instanceof Error ? rootCauseOf(error.cause) : error
 
 export function isInternalFailure(error: unknown): boolean {
   const cause = rootCauseOf(error)
