@@ -186,6 +186,13 @@ t.test('a pass says what was not tried, and how many differences were excused', 
   )
 })
 
+t.test('a pass names the limits of simulated pods and of its waits', async t => {
+  t.match(report().notTried.join(), /Secrets and ConfigMaps .*35s of silence/)
+  const { notTried } = report({}, { hasRealContainers: true, patienceMs: 20_000 })
+  t.notMatch(notTried.join(), 'Secrets')
+  t.match(notTried.join(), 'than 20s of silence')
+})
+
 t.test('there is no verdict if failed calls may explain a difference', async t => {
   t.equal(report({ findings: [finding({ verdict: 'note', isBlocked: true })] }).result, 'error')
 })

@@ -3,10 +3,11 @@
 // If fault plans were to be run, the result is `passed` only if a fault fired, no anomaly or plan is undecided, and
 // enough plans ran before the time limit.
 
-import { formatCount } from '../../runtime/std/index.js'
+import { formatCount, formatDuration } from '../../runtime/std/index.js'
 import type { Plan } from './fault-plan.js'
 import type { Finding, ReproductionCount } from './findings.js'
 import type { PermissionReport } from './rbac-usage.js'
+import { usualTimerMsMax } from './recovery-timeout.js'
 
 export interface Report {
   /** `failed` means that there are findings. `error` means that there is no verdict, and `doubts` or `error` explains why. */
@@ -125,6 +126,8 @@ export interface ReportOptions {
   readonly accepted: readonly string[]
   /** What the user requested: all plans, some plans, only the fault-free runs, or only a list of the plans. */
   readonly selection: 'all' | 'some' | 'none' | 'list'
+  readonly patienceMs?: number | undefined
+  readonly hasRealContainers?: boolean
   /** Returns the replay command and the file paths for a finding. */
   readonly artifactsOf: (finding: Finding) => Pick<ReportedFinding, 'replay' | 'log' | 'trace' | 'steps'>
 }
@@ -143,7 +146,8 @@ export const buildErrorReport = (error: ReportedError, tookMs: number): Report =
   ...{ findings: [], unconfirmed: [], accepted: [], notes: [], notFound: [], plans: [], notices: [], doubts: [], error }
 })
 
-export function buildExploreReport(exploration: ExplorationResult, { accepted, selection, artifactsOf }: ReportOptions): Report {
+export function buildExploreReport(exploration: ExplorationResult, options: ReportOptions): Report {
+  const { accepted, selection, artifactsOf } = options
   const { reference, rights, firstOmitted, excused = [] } = exploration
   const categoryOf = (finding: Finding): string =>
     acceptingIdsOf(finding).some(id => accepted.includes(id)) ? 'accepted' : finding.verdict
@@ -179,7 +183,7 @@ export function buildExploreReport(exploration: ExplorationResult, { accepted, s
     },
     notFound: ended === 'done' && selection === 'all' && firstOmitted === undefined ? accepted.filter(id => !found.has(id)) : [],
     ...{ plans, ...fieldCoverageOf(exploration), ...(rights && reference && { rights }), excused },
-    notTried: notTriedOf(exploration, selection),
+    notTried: notTriedOf(exploration, options),
     notices: [...exploration.notices, ...broadIdNotices]
   } as const
   const noReferenceReason = `stopped before learning what the operator does${ended === 'time' ? '; increase --for' : ''}`
@@ -193,7 +197,8 @@ export function buildExploreReport(exploration: ExplorationResult, { accepted, s
 export const acceptingIdsOf = ({ verdict, isBlocked, ids, formerIds = [] }: Finding): readonly string[] =>
   verdict === 'note' && !isBlocked ? [] : [...ids, ...formerIds]
 
-function notTriedOf({ plans, rejectedFields, rights }: ExplorationResult, selection: ReportOptions['selection']): string[] {
+function notTriedOf({ plans, rejectedFields, rights }: ExplorationResult, options: ReportOptions): string[] {
+  const { selection, patienceMs = usualTimerMsMax, hasRealContainers } = options
   const isAboutFields = rejectedFields !== undefined
   const lacks = (kind: string): boolean =>
     selection === 'all' && !isAboutFields && !plans.some(({ plan }) => plan.id.startsWith(`${kind}:`))
@@ -204,6 +209,8 @@ function notTriedOf({ plans, rejectedFields, rights }: ExplorationResult, select
     lacks('leader') && 'leader changes',
     lacks('upgrade') && 'upgrades (--upgrade-from)',
     rights === undefined && 'permissions (--rbac)',
+    !hasRealContainers && 'whether pods have their Secrets and ConfigMaps (--runtime runc)',
+    `work that follows more than ${formatDuration(Math.min(patienceMs, usualTimerMsMax))} of silence`,
     !isAboutFields && 'failures of periodic reads or of calls to the application'
   ].filter(text => text !== false)
 }

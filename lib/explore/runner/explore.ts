@@ -198,6 +198,8 @@ async function runAndBuildReport(
     { ...exploration, notices },
     {
       accepted,
+      patienceMs: rest.patienceMs,
+      hasRealContainers: rest.cluster?.runtime === 'runc',
       selection:
         commandLine.isListOnly === true
           ? 'list'
