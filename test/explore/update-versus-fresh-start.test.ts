@@ -237,10 +237,17 @@ t.test('a crash is detected in both the fresh run and the updated run', async t 
   t.strictSame(summary({ undo: ({ facts }) => Object.assign(facts, { log }) }), ['crash:nil.map:web.*Site.scale'])
 })
 
+t.test('a crash while an update is undone does not hide that the update was ignored', async t => {
+  const undo: Work = ({ facts }) => facts.exits.push({ step: 'undo', user: 'operator', code: 2, signal: null, output: 'panic: nil map' })
+  t.strictSame(summary({ a: data('1'), b: data('2'), undo }), ['not-applied:configmap:default/web:data.key'])
+  t.strictSame(summary({ a: data('1'), b: data('2'), update: data('2'), undo }), ['crash:nil.map'])
+})
+
 t.test('a field change has an effect if either a fresh start or an update shows one', async t => {
   t.equal(verdictFor({}).hasNoEffect, true)
   const ping: Work = script => script.exec('web-0', 'ping')
   t.equal(verdictFor({ a: ping, b: ping, update: ping }).hasNoEffect, true, 'a periodic command is no effect')
+  t.equal(verdictFor({ update: ping, undo: ping }).hasNoEffect, true, 'nor is a command that every update runs')
   t.equal(verdictFor({ a: data('1'), b: data('2'), update: data('2'), undo: data('1') }).hasNoEffect, false)
   t.equal(verdictFor({ update: script => script.exec('web-0', 'reload') }).hasNoEffect, false)
 })
