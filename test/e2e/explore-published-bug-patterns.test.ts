@@ -115,3 +115,21 @@ for (const [kind, options, line] of sharedRuns)
     const starts = readdirSync(folder).filter(name => readFileSync(join(folder, name), 'utf8').includes(line)).length
     t.ok(starts > 0 && starts < report.plans.length, `${report.plans.length} plans need ${starts} starts`)
   })
+
+t.test('a stale list follows a kill in the same step, so the step is not applied again', longTest, async t => {
+  async function countApplications(...plans: string[]): Promise<number> {
+    let count = 0
+    const run = ({ client }) => client.apply({ ...database, spec: {} }).then(() => count++)
+    const options = {
+      steps: [{ name: 'create', run }],
+      plans: ['kill:create:*', 'lose:create:*', ...plans],
+      env: { STARTS: t.testdir() },
+      jobs: 1
+    }
+    const report = await exploreOperator('records-its-starts', options)
+    assertAllPlansPass(t, report)
+    t.equal(report.plans.length, 2 + plans.length)
+    return count
+  }
+  t.equal(await countApplications('old-list:create:configmaps:*'), await countApplications())
+})
