@@ -73,6 +73,8 @@ function owner(state: OwnerState, pki: Pki | undefined): Actor<OwnerProtocol, vo
         if (request.path === '/hang') return
         if (request.path === '/parts')
           return ctx.tell(serverPort, 'respond', { id: request.id, status: 200, headers: {}, body: bodyChunks })
+        if (request.path === '/huge')
+          return ctx.tell(serverPort, 'respond', { id: request.id, status: 200, headers: {}, body: Buffer.alloc(64 << 20) })
         if (request.path === '/large') return ctx.run(deliver(ctx, ownerState, request.id))
         const body = { method: request.method, path: request.path, client: request.client, body: text(request.body), fault: request.fault }
         ctx.tell(serverPort, 'respond', {
@@ -417,6 +419,20 @@ t.test('the HTTP port serves HTTP/1.1 and HTTP/2 over TLS', async t => {
     await ended
     await t.rejects(h1(port, admin, 'GET', '/'))
   })
+})
+
+t.test('a large request over TLS arrives while the previous response is still being written', async t => {
+  const pki = await ensurePki({ directory: join(directory, 'tls'), nowMs })
+  const { state, host, port } = await startServer(pki)
+  t.teardown(() => host.close())
+  const socket = connectTls({ host: '127.0.0.1', port, ca: pki.caPem }).on('error', () => undefined)
+  t.teardown(() => socket.destroy())
+  // The client does not read, so this response stays in the server's buffer.
+  socket.write('GET /huge HTTP/1.1\r\nhost: a\r\n\r\n')
+  await until('the response begins', () => socket.readableLength > 0)
+  socket.write(`POST / HTTP/1.1\r\nhost: a\r\ncontent-length: 100000\r\n\r\n${'x'.repeat(100_000)}`)
+  await until('the request arrives or the connection fails', () => state.requests.length > 1 || state.closed.length > 0 || socket.destroyed)
+  t.equal(state.requests[1]?.body.length, 100_000)
 })
 
 t.test('without TLS, the HTTP port serves HTTP/1.1, with chunked encoding for streamed responses', async t => {

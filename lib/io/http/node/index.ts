@@ -2,3 +2,4 @@
 // connections together.
 
 export { createResponseOnSocket, switchProtocols, upgradeAwareRequestClass } from './decline-upgrade.js'
+export { keepReadingRequest } from './keep-reading-request.js'

@@ -16,6 +16,7 @@ import { type BodyBudget, type Exchange, type ExchangeEvents, Http1Exchange } fr
 import { isIssuedBy } from './find-issuing-ca.js'
 import { Http2Connection, type Http2Host } from './http2/connection.js'
 import { IdleGc } from './idle-gc.js'
+import { keepReadingRequest } from './keep-reading-request.js'
 import { BodyQueue } from './large-body-limiter.js'
 import { UpgradeExchange } from './streams/upgrade-exchange.js'
 
@@ -171,6 +172,7 @@ export class HttpListener {
   }
 
   #serveHttp1(request: IncomingMessage, response: ServerResponse): void {
+    keepReadingRequest(request, response)
     const peer = this.#peer(request.socket)
     peer.exchanges++
     const { events } = peer

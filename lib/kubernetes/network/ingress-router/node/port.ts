@@ -7,7 +7,7 @@ import * as https from 'node:https'
 import type * as net from 'node:net'
 import type { Duplex } from 'node:stream'
 import { createSecureContext, type SecureContext } from 'node:tls'
-import { createResponseOnSocket, switchProtocols, upgradeAwareRequestClass } from '../../../../io/http/node/index.js'
+import { createResponseOnSocket, keepReadingRequest, switchProtocols, upgradeAwareRequestClass } from '../../../../io/http/node/index.js'
 import {
   afterPartition,
   applyFaultsToOutgoing,
@@ -148,6 +148,7 @@ class Router {
     const isSecure = port === securePort
     server.on('error', () => undefined)
     server.on('clientError', (_error, socket) => void socket.destroy())
+    server.on('request', keepReadingRequest)
     server.on('request', (request, response) => this.#handleRequest(request, response, isSecure))
     server.on('upgrade', (request, socket, head) => this.#handleUpgrade(server, request, socket, head, isSecure))
     this.#listening.set(port, { server, at: await serveOnHost(addresses, requested, { ...bound, close: () => server.close() }) })
