@@ -48,7 +48,7 @@ interface Scenario {
   readonly undo?: Work
 }
 
-function verdictFor({ a = noop, b = noop, update = noop, undo = noop }: Scenario, overrides = {}) {
+function verdictFor({ a = noop, b = noop, update = noop, undo = noop }: Scenario, overrides = {}, expected = reference) {
   const script = created('small', a)
   for (const [name, size, work] of [['update', 'large', update] as const, ['undo', 'small', undo] as const]) {
     script.step(name)
@@ -56,7 +56,7 @@ function verdictFor({ a = noop, b = noop, update = noop, undo = noop }: Scenario
     work(script)
   }
   const fresh = [created('large', b).run(), created('large', b).run()]
-  return evaluateUpdate(reference, { ...steps, ...overrides }, { fresh, updated: script.run(), storedFresh: created('small', a).run() })
+  return evaluateUpdate(expected, { ...steps, ...overrides }, { fresh, updated: script.run(), storedFresh: created('small', a).run() })
 }
 
 const summary = (scenario: Scenario, overrides = {}): string[] =>
@@ -317,6 +317,20 @@ t.test('a sample that never becomes ready excuses only a rollout that is held ba
     ],
     'the note stays next to the finding, so accepting the finding gives no pass'
   )
+})
+
+t.test('a rollout may also wait if the pods never become ready in the reference', async t => {
+  const excusesOf = (phase: string) => {
+    const state = both(put('Widget web', { status: { phase } }), pod('False'))
+    const [a, b] = ['a', 'b'].map(image => both(state, put('Deployment web', { spec: { image } }), data(image)))
+    const unready = learnReference([1, 2, 3].map(() => created('small', a).run())).reference
+    return verdictFor({ a, b }, {}, unready).symptoms.map(({ id, excuse = '' }) => [
+      id.split(':')[1],
+      excuse.includes('never become ready')
+    ])
+  }
+  t.strictSame(Object.fromEntries(excusesOf('Updating')), { configmap: false, deployment: true })
+  t.strictSame(Object.fromEntries(excusesOf('Running')), { configmap: false, deployment: false })
 })
 
 t.test('only an explicit rejection excuses a guessed text that cannot be taken back', async t => {

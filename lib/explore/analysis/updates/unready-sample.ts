@@ -15,14 +15,17 @@ function describeWaiting(status: unknown): string[] {
   )
 }
 
-/** Returns an explanation if the user's object stays unfinished although its pods are ready. The first state with ready pods decides. */
+/** Returns an explanation if the user's object stays unfinished. The first state with ready pods decides, or else the first of all. */
 export function describeUnreadySample({ steps }: Reference, ...preferred: readonly StepSample[]): string | undefined {
-  const samples = [...preferred, ...[...steps.values()].map(expected => expected.samples[0])]
-  const fresh = samples.find(sample => userObjectsIn(sample).length > 0 && !sample.step.objects.some(isUnready))
+  const expected = [...steps.values()].map(({ samples }) => samples[0])
+  const hasUserObjects = (sample: StepSample): boolean => userObjectsIn(sample).length > 0
+  const ready = [...preferred, ...expected].find(sample => hasUserObjects(sample) && !sample.step.objects.some(isUnready))
+  const fresh = ready ?? expected.find(hasUserObjects)
   if (fresh === undefined) return undefined
   const [waiting] = userObjectsIn(fresh).flatMap(object => describeWaiting((object as { status?: unknown }).status))
-  return (
-    waiting &&
-    `Your object stays at ${waiting}, so the operator may wait for its application. Supply a mock as an image, or pass --runtime runc.`
-  )
+  const cause =
+    ready === undefined
+      ? 'and its pods never become ready, so the operator may wait for them. If they need more nodes, set cluster.nodes in a module.'
+      : 'so the operator may wait for its application. Supply a mock as an image, or pass --runtime runc.'
+  return waiting && `Your object stays at ${waiting}, ${cause}`
 }
