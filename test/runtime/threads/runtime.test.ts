@@ -1,7 +1,9 @@
+import { once } from 'node:events'
+import { type AddressInfo, connect, createServer } from 'node:net'
 import t from 'tap'
 import type { SupervisorProtocol } from '../../../actors/supervisor.js'
 import type { Ref } from '../../../lib/runtime/actor/index.js'
-import { type NetworkFaults, noFaults, type RuntimeOptions } from '../../../lib/runtime/threads/index.js'
+import { confirmActivity, mainThread, type NetworkFaults, noFaults, type RuntimeOptions } from '../../../lib/runtime/threads/index.js'
 import { hoursAhead } from '../actor/fault-cases.js'
 import { linesOf, loggedTexts, play, playAndFlush } from '../actor/harness.js'
 import type { MisbehavingProtocol } from './actor-catalog.js'
@@ -53,6 +55,19 @@ test('each thread has its own worker and reports the actors that run in it', asy
     [a, 'm1/c']
   )
   t.ok(status.slice(1).every(({ heapUsedBytes }) => heapUsedBytes > 1_000_000))
+})
+
+test('bytes that wait in a socket of the main thread count as activity', async (t, h) => {
+  await h.start(a, 'puppet', {}, mainThread)
+  const server = createServer(socket => socket.on('data', () => void h.ask(a, 'echo', 'request'))).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const client = connect((server.address() as AddressInfo).port, '127.0.0.1')
+  t.teardown(() => client.destroy() && server.close())
+  await Promise.all([once(client, 'connect'), once(server, 'connection')])
+  await h.ask(a, 'echo', 'The actor is idle after this.')
+  t.equal((await confirmActivity(h.runtime.where)).isMoving, false)
+  client.write('request')
+  t.equal((await confirmActivity(h.runtime.where)).isMoving, true)
 })
 
 test('the main thread frees the memory of killed threads', async (t, h) => {

@@ -1,5 +1,6 @@
 // Combines the activity of all threads, to detect whether the cluster is idle.
 
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import { type Activity, busyActivity } from '../../actor/index.js'
 import type { ThreadRegistry } from './thread-registry.js'
 
@@ -14,6 +15,9 @@ import type { ThreadRegistry } from './thread-registry.js'
 export async function confirmActivity(registry: ThreadRegistry): Promise<Activity> {
   const turnsBefore = registry.turns
   if ((await sampleActivity(registry)).isMoving) return busyActivity
+  // A worker reads its sockets while it waits for the second poll. The main thread needs a full turn of its event loop for that.
+  await nextIteration()
+  await nextIteration()
   const activity = await sampleActivity(registry)
   return registry.turns === turnsBefore ? activity : busyActivity
 }
