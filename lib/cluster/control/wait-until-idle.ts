@@ -112,7 +112,7 @@ class Settler {
       const endMs = sinceMs === undefined ? untilMs : Math.max(untilMs, sinceMs + neededMs + overtimeMs)
       if (busy.length > 0 && performance.now() >= endMs) return { busy }
       if (check.busy.length > 0) {
-        await this.#waitForPauseInTurns()
+        await (sinceMs === undefined ? this.#waitWhileRetrying(endMs) : this.#waitForPauseInTurns())
         continue
       }
       this.#lastIdleMs = performance.now()
@@ -200,6 +200,14 @@ class Settler {
     this.#retriesSinceMs = addresses.size === 0 ? undefined : (this.#retriesSinceMs ?? performance.now())
     const isStuck = this.#retriesSinceMs !== undefined && performance.now() - this.#retriesSinceMs > retryWaitMsMax
     return isStuck ? [] : [...addresses].map(address => `${address} is busy`)
+  }
+
+  /** While an actor waits briefly, as it does to delay a response, the programs need no checks, which are the costly part. */
+  async #waitWhileRetrying(untilMs: number): Promise<void> {
+    const isRetrying = async (): Promise<boolean> =>
+      this.#retriesSinceMs !== undefined && (await this.#checkActivity([], false, false)).busy.length > 0
+    do await this.#waitForPauseInTurns()
+    while (performance.now() < untilMs && (await isRetrying()))
   }
 
   /** Waits for a moment in which no actor takes a turn. Reading the turn counters is cheap, whereas a full check wakes every thread. */

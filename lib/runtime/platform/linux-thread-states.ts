@@ -1,6 +1,6 @@
 // Checks whether any thread of a process group is runnable, by reading Linux's /proc.
 
-import { readdirSync, readFileSync } from 'node:fs'
+import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
 
 interface Stat {
   readonly name: string
@@ -58,11 +58,24 @@ const isMainThread = (thread: string): boolean => /^\/proc\/(\d+)(\/task\/\1)?$/
  */
 function statOf(folder: string): Stat | undefined {
   try {
-    const text = readFileSync(`${folder}/stat`, 'latin1')
+    const text = readStart(`${folder}/stat`)
     const [state = '', , group] = text.slice(text.lastIndexOf(')') + 2).split(' ', 3)
     return { name: text.slice(text.indexOf('(') + 1, text.lastIndexOf(')')), state, group: Number(group) }
   } catch {
     return undefined
+  }
+}
+
+/** The fields that we need come first, after a name of at most 64 bytes. */
+const startBuffer = Buffer.allocUnsafe(128)
+
+/** Needs half the system calls of `readFileSync`, which matters because every thread of a program is polled. */
+function readStart(file: string): string {
+  const descriptor = openSync(file, 'r')
+  try {
+    return startBuffer.toString('latin1', 0, readSync(descriptor, startBuffer))
+  } finally {
+    closeSync(descriptor)
   }
 }
 
