@@ -56,7 +56,18 @@ export interface Anomaly {
  * Returns the anomalies of a run. If the run's plan hides a step from the operator, `control` is a fault-free run that
  * omitted that step.
  */
-export function findAnomalies(reference: Reference, run: RecordedRun, control?: RecordedRun): Anomaly[] {
+export function findAnomalies(reference: Reference, run: RecordedRun, control?: RecordedRun): readonly Anomaly[] {
+  const cached = anomaliesCache.get(run)
+  if (cached?.reference === reference && cached.control === control) return cached.anomalies
+  const anomalies = runOracles(reference, run, control)
+  anomaliesCache.set(run, { reference, control, anomalies })
+  return anomalies
+}
+
+/** The findings are merged again after each plan, from all runs that had an anomaly. */
+const anomaliesCache = new WeakMap<RecordedRun, { reference: Reference; control: RecordedRun | undefined; anomalies: readonly Anomaly[] }>()
+
+function runOracles(reference: Reference, run: RecordedRun, control: RecordedRun | undefined): Anomaly[] {
   const anomalies: Anomaly[] = []
   for (const step of run.steps)
     for (const phase of phasesToCheck(run, step)) {
