@@ -19,8 +19,9 @@ for (const signal of stopSignals) process.on(signal, stop)
 let cluster: Cluster | undefined
 try {
   if (isInnerProcess()) await connectToOuterProcess()
-  const options = await readStartOptions(JSON.parse(process.argv[2] as string) as StartOptions)
-  cluster = await Cluster.start({ ...options, keepsHistory: true, signal: stopping.signal })
+  const { usesMainThread = false, ...startOptions } = JSON.parse(process.argv[2] as string) as StartOptions & { usesMainThread?: boolean }
+  const options = await readStartOptions(startOptions)
+  cluster = await Cluster.start({ ...options, usesMainThread, keepsHistory: true, signal: stopping.signal })
   await cluster.ready()
   const { apiUrl: api, dashboardUrl: page, kubeconfig, dataDir } = cluster
   sendToParent({ api, ...(page === undefined ? {} : { page }), kubeconfig, dataDir })

@@ -169,6 +169,7 @@ function environmentOf(
     podOctet: addresses.podOctet,
     serviceOctet: addresses.serviceOctet,
     hasThreads: true as const,
+    ...(options.usesMainThread === true && { usesMainThread: true as const }),
     hasOneClock: true,
     ...(options.apiHost === undefined ? {} : { apiHost: options.apiHost }),
     apiPort: port,

@@ -25,6 +25,8 @@ export interface ClusterOptions extends Partial<ClusterConfig> {
   readonly timeScale?: number
   /** Record the requests that the API serves. */
   readonly keepsHistory?: boolean
+  /** Run the control plane and the kubelets in the main thread, where faults cannot kill or pause them. */
+  readonly usesMainThread?: boolean
   /** The module that threads load instead of the package's bundle. */
   readonly rosterUrl?: string
   readonly workerUrl?: (actor: string) => string

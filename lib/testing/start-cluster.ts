@@ -230,18 +230,24 @@ const advanceTimeoutMs = 540_000
 
 /** Starts a cluster. Resolves when the API is serving and every node is Ready. If that fails, it cleans up and rejects. */
 export function startCluster(options: StartOptions = {}): Promise<RunningCluster> {
-  return startClusterProcess(options, [])
+  return startClusterProcess(options, {})
 }
 
-/** `nodeOptions` are passed to Node itself. */
+/** Settings for kabuki's own callers. */
+interface ProcessTuning {
+  /** The options for Node itself. */
+  readonly nodeOptions?: readonly string[]
+  readonly usesMainThread?: boolean
+}
+
 export async function startClusterProcess(
   { crds = [], ...options }: StartOptions,
-  nodeOptions: readonly string[]
+  { nodeOptions = [], usesMainThread }: ProcessTuning
 ): Promise<RunningCluster> {
   const definitions = readManifestFiles('crds', crds) // Report bad files before a cluster starts.
   // Keep the test runner's loaders and coverage out of the cluster's process.
   const { NODE_OPTIONS: _, NODE_V8_COVERAGE: __, ...env } = process.env
-  const optionsJson = JSON.stringify({ historyMs: historyDefaultMs, ...options })
+  const optionsJson = JSON.stringify({ historyMs: historyDefaultMs, ...options, usesMainThread })
   const files = [...(usesRunc(options) ? [outerProcessUrl] : []), clusterProcessUrl].map(url => fileURLToPath(url))
   const child = spawn(process.execPath, [...launchOptions(), ...nodeOptions, ...files, optionsJson], {
     ...survivesParent,

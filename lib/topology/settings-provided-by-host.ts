@@ -37,6 +37,8 @@ export interface ClusterEnvironment extends AddressConfig {
   readonly frontProxy?: KeyPair & { readonly caPem: string }
   /** Whether actors run on real threads. These cost memory and startup time, so all but the first few nodes share them. */
   readonly hasThreads?: true
+  /** Whether the control plane and the kubelets run in the main thread. */
+  readonly usesMainThread?: true
   /** The main thread's control socket. The simulator has none. */
   readonly controlSocket?: string
   /** The actor that records the request history, if there is one. */

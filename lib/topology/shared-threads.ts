@@ -1,5 +1,6 @@
-// Decides which kubelets and kube-proxies share a thread.
-// By default each has its own thread on the first eight nodes, so a fault or a hang of one does not affect another. Further nodes share
+// Decides which components share a thread.
+//
+// By default each kubelet and kube-proxy has its own thread on the first eight nodes, so a fault or a hang of one does not affect another. Further nodes share
 // threads, because each thread takes about 13 MB and 60 ms to start. The actors that run containers never share a thread: a paused
 // machine must stop its containers' programs, which are not actors.
 
@@ -39,3 +40,13 @@ export function withSharedThread<Child extends { readonly actor: string }>(child
   if (group === undefined) return child
   return { ...child, thread: `root/${group.first === 0 ? 'nodes' : child.actor}-${group.first + 1}-${group.last + 1}` }
 }
+
+export const mainThread = 'root/main'
+const mainThreadActors = ['store', 'apiserver', 'controller-manager', 'scheduler', 'kubelet']
+
+/**
+ * Moves a component to the main thread, which saves CPU time if that thread follows every request: no thread has to be
+ * woken, and V8 compiles the runtime only once. Faults cannot kill or pause such a component.
+ */
+export const inMainThread = <Child extends { readonly actor: string }>(child: Child): Child =>
+  mainThreadActors.includes(child.actor) ? { ...child, thread: mainThread } : child

@@ -38,7 +38,7 @@ import {
   zoneLabel
 } from './nodes.js'
 import type { ClusterEnvironment } from './settings-provided-by-host.js'
-import { threadGroupOf, withSharedThread } from './shared-threads.js'
+import { inMainThread, mainThread, threadGroupOf, withSharedThread } from './shared-threads.js'
 import { type AddedController, controllerMachine } from './user-controllers.js'
 
 export type { ChildSpec }
@@ -100,8 +100,9 @@ export function buildTopology(config: ClusterConfig, environment: ClusterEnviron
     })),
     ...(environment.controllers ?? []).map(controller => controllerMachineSpec(controller, apiserversOf(config, environment)))
   ]
+  const placed = environment.usesMainThread ? machines.map(each => ({ ...each, children: each.children.map(inMainThread) })) : machines
   return {
-    machines: [...machines, { name: 'root', children: rootActors(config, environment) }],
+    machines: [...placed, { name: 'root', children: rootActors(config, environment) }],
     addressRanges: addressRangesOf(config, environment)
   }
 }
@@ -129,7 +130,7 @@ export const supervisorSpec = ({ name, children }: MachineSpec): ChildSpec => ({
   address: `root/${name}`,
   actor: 'supervisor',
   args: { children },
-  thread: 'root/main'
+  thread: mainThread
 })
 
 const storesOf = (config: ClusterConfig): string[] =>

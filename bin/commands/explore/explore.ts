@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { buildErrorReport, formatJunitReport, formatReportText, type Report } from '../../../lib/explore/analysis/index.js'
 import { type ExploreOptions, exploreAndReport, isModule, isProject, toErrorDetails } from '../../../lib/explore/runner/index.js'
 import { cacheFolder } from '../../../lib/runtime/platform/index.js'
+import { tuneForSustainedLoad } from '../../../lib/runtime/threads/index.js'
 import { emptyJunitFile } from '../../format/clear-junit-file.js'
 import { Interruption } from '../../interrupt-signals.js'
 import { describeError, exitWhenWritten, printError, withNpxPrefix, write, writeError } from '../../output.js'
@@ -38,6 +39,7 @@ export const exitCodes = { passed: 0, failed: 1, error: 2 } as const
 
 /** `operands` holds the paths of the steps, followed by the arguments after `--`. */
 export async function runExploration(operands: readonly string[], flags: ExploreFlags): Promise<void> {
+  tuneForSustainedLoad()
   const { signal } = new Interruption()
   const progress = new ExploreProgress(signal)
   let junit: string | undefined

@@ -28,6 +28,7 @@ import { discoverProject } from './discover-project.js'
 import { ExploreError } from './explore-error.js'
 import { writeFindingFiles } from './finding-files.js'
 import { type OperatorSettings, resolveOperatorSettings } from './operator-settings.js'
+import { canUseMainThread } from './operator-test-cluster.js'
 import type { Exploration, ExploreProgress } from './options-progress-and-result.js'
 import { type ExploreStep, readWorkload } from './read-workload.js'
 import { ReferenceCache } from './reference-cache.js'
@@ -172,6 +173,7 @@ function exploreWithSettings(options: ExploreOptions, settings: OperatorSettings
     cache: createCache(options, settings),
     accepted: readAccepted(options.accept),
     steps: workload.steps,
+    usesMainThread: canUseMainThread({ ...options, steps: workload.steps }),
     program,
     secrets: installation.deployment ? secretsOf(installation.deployment) : [],
     async setup(cluster) {

@@ -36,6 +36,12 @@ const clusterDefaults: StartOptions = {
 /** The simulated runtime would not run the user's images. */
 const defaultsWithImages: StartOptions = { ...clusterDefaults, runtime: 'stand-in', unknownImages: 'simulate' }
 
+/** A user's function may kill or pause a component, and other cluster options may rely on worker threads. */
+export const canUseMainThread = ({ setup, steps, cluster = {} }: Pick<SearchOptions, 'setup' | 'steps' | 'cluster'>): boolean =>
+  setup === undefined &&
+  steps.every(step => 'objects' in step) &&
+  Object.keys(cluster).every(name => ['nodes', 'kubernetesVersion'].includes(name))
+
 export class ExploreWorker implements RunEnvironment {
   readonly cluster: RunningCluster
   readonly operator: Program
@@ -56,7 +62,8 @@ export class ExploreWorker implements RunEnvironment {
 
   static async start(options: SearchOptions): Promise<ExploreWorker> {
     const defaults = options.cluster?.images?.length ? defaultsWithImages : clusterDefaults
-    const cluster = await startClusterProcess({ ...defaults, ...options.cluster }, sustainedLoadOptions)
+    const tuning = { nodeOptions: sustainedLoadOptions, usesMainThread: options.usesMainThread === true }
+    const cluster = await startClusterProcess({ ...defaults, ...options.cluster }, tuning)
     try {
       // Real containers can run the commands, so they need no canned responses.
       if (options.cluster?.runtime !== 'runc') await cluster.answerExec([{}])

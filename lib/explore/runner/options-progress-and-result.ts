@@ -17,6 +17,8 @@ export interface SearchOptions extends Pick<CheckOptions, 'always' | 'eventually
   /** Secrets that are not in the cluster, but whose values must be redacted too. */
   readonly secrets?: readonly KubernetesObject[]
   readonly cluster?: StartOptions
+  /** Whether each cluster runs in a single thread. */
+  readonly usesMainThread?: boolean
   /** Called once for each cluster, before the operator starts. What it creates is never deleted. */
   setup?(cluster: RunningCluster): unknown
   /** The ids of the accepted findings. */

@@ -9,6 +9,7 @@
 // of processors.
 
 import { availableParallelism } from 'node:os'
+import { setFlagsFromString } from 'node:v8'
 
 const trimThresholdVariable = 'MALLOC_TRIM_THRESHOLD_'
 const trimThresholdBytes = 128 << 10
@@ -24,16 +25,19 @@ export const launchEnv = (env: NodeJS.ProcessEnv): NodeJS.ProcessEnv => ({ [trim
 export const launchOptions = (processors = availableParallelism()): string[] =>
   processors < defaultPoolProcessorsMin ? [autoPoolSizeOption] : []
 
+/** V8 spends most of its compile time on inlining, and inlining large functions gains little. */
+const compilerOptions = ['--max-inlined-bytecode-size=100', '--max-inlined-bytecode-size-cumulative=200', '--no-flush-bytecode']
+
 /**
  * V8 options for a cluster that works for minutes beside other clusters. They spend memory and startup time to save CPU
- * time: each cluster optimizes the same code again, mostly by inlining, and small heaps are collected very often.
+ * time: each cluster optimizes the same code again, and small heaps are collected very often.
  */
-export const sustainedLoadOptions: readonly string[] = [
-  '--no-turbo-inlining',
-  '--no-flush-bytecode',
-  '--min-semi-space-size=16',
-  '--initial-old-space-size=160'
-]
+export const sustainedLoadOptions: readonly string[] = [...compilerOptions, '--min-semi-space-size=16', '--initial-old-space-size=160']
+
+/** Does the same for this process, as far as V8 allows after its launch. */
+export function tuneForSustainedLoad(): void {
+  for (const option of [...compilerOptions, '--heap-growing-percent=200']) setFlagsFromString(option)
+}
 
 /** Returns a shell script that applies the same settings and then execs `node`, which must be quoted as one shell word. */
 export const launchText = (node: string): string => `export ${trimThresholdVariable}="\${${trimThresholdVariable}:-${trimThresholdBytes}}"
