@@ -1,6 +1,6 @@
 // Checks whether any thread of a process group is runnable, by reading Linux's /proc.
 
-import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
+import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs'
 
 interface Stat {
   readonly name: string
@@ -11,6 +11,7 @@ interface Stat {
 export class ProcessGroups {
   /** Caches the process group of each process on the machine. */
   #groups = new Map<string, number | undefined>()
+  #listedVersion: string | undefined
   /** For each group leader, the thread that was runnable at the last check. It most likely still is, so we try it first. */
   readonly #lastRunnable = new Map<number, string>()
 
@@ -32,11 +33,30 @@ export class ProcessGroups {
 
   *#members(leader: number): Generator<string> {
     yield String(leader)
+    this.#listProcesses()
+    for (const [pid, group] of this.#groups) if (group === leader && pid !== String(leader)) yield pid
+  }
+
+  #listProcesses(): void {
+    const version = processListVersion()
+    if (version !== undefined && version === this.#listedVersion) return
+    this.#listedVersion = version
     const cached = this.#groups
     const pids = namesIn('/proc').filter(name => /^\d/.test(name))
     this.#groups = new Map(pids.map(pid => [pid, cached.get(pid) ?? statOf(`/proc/${pid}`)?.group]))
     for (const pid of this.#lastRunnable.keys()) if (!this.#groups.has(String(pid))) this.#lastRunnable.delete(pid)
-    yield* pids.filter(pid => this.#groups.get(pid) === leader && pid !== String(leader))
+  }
+}
+
+/**
+ * Returns a text that changes whenever a process starts, which is far cheaper than listing /proc. Some kernels cannot
+ * provide it. A pid is allocated before its process is listed, so the text also has the link count, which counts processes.
+ */
+function processListVersion(): string | undefined {
+  try {
+    return `${readStart('/proc/sys/kernel/ns_last_pid')} ${statSync('/proc').nlink}`
+  } catch {
+    return undefined
   }
 }
 

@@ -5,6 +5,7 @@ import { isProgramBusy, listeningPortsOf } from '../../../lib/runtime/platform/i
 import { parseLsof, parseNetstat } from '../../../lib/runtime/platform/listening-ports.js'
 import { WindowsThreadStates } from '../../../lib/runtime/platform/windows-thread-states.js'
 import { until } from '../../e2e/cli-cluster-harness.js'
+import { skipUnlessUnixShell } from '../../prerequisites.js'
 
 t.test('the system reports the ports of a program, and whether it is busy', async t => {
   const script = `const server = require('net').createServer().listen(0, '127.0.0.1', () => console.log('' + server.address().port))
@@ -16,6 +17,19 @@ t.test('the system reports the ports of a program, and whether it is busy', asyn
   t.ok(await until('the program is idle', async () => (await isProgramBusy(child.pid)) === false))
   child.stdin.write('\n')
   t.ok(await until('the program is busy', () => isProgramBusy(child.pid)))
+})
+
+t.test('a program is busy while a child works that it started after the last check', { skip: skipUnlessUnixShell }, async t => {
+  const script = `process.stdin.on('data', () =>
+    require('child_process').spawn(process.execPath, ['-e', 'console.log(); while (process.uptime() < 300);'], { stdio: 'inherit' }))`
+  const child = spawn(process.execPath, ['-e', script], { detached: true })
+  t.teardown(() => void process.kill(-child.pid, 'SIGKILL'))
+  await until('the program is idle', async () => (await isProgramBusy(child.pid)) === false)
+  child.stdin.write('\n')
+  await once(child.stdout, 'data')
+  child.kill('SIGKILL')
+  await once(child, 'exit')
+  t.equal(await isProgramBusy(child.pid), true)
 })
 
 t.test('the state of a program is unknown if PowerShell is missing', async t => {
