@@ -34,25 +34,25 @@ export class InvariantChecker<O extends ApiObject = ApiObject> {
   initialize(changes: readonly StoredChange<O>[], revision: number): void {
     for (const change of changes) this.snapshot.applyChange(change)
     this.snapshot.revision = revision
-    this.#check('at the start')
+    this.#check(() => 'at the start')
   }
 
   /** Applies changes in order, up to a revision. Changes with the same revision are one transaction, and are checked together. */
   applyChanges(changes: readonly StoredChange<O>[], revision: number): void {
-    let texts: string[] = []
+    let describers: (() => string)[] = []
     changes.forEach((change, index) => {
       const before = this.snapshot.applyChange(change)
-      texts.push(describeChange(before, change.object))
+      describers.push(() => describeChange(before, change.object))
       if (changes[index + 1]?.revision === change.revision) return
-      this.#check(`at ${change.revision}, when ${texts.join(' and ')}`)
-      texts = []
+      this.#check(() => `at ${change.revision}, when ${describers.map(describe => describe()).join(' and ')}`)
+      describers = []
     })
     this.snapshot.revision = revision
   }
 
-  #check(when: string): void {
+  #check(when: () => string): void {
     for (const { guarantee, excerpt } of checkInvariants(this.#invariants, this.snapshot))
-      if (!this.#violations.has(guarantee)) this.#violations.set(guarantee, { guarantee, excerpt: `${excerpt}\n${when}` })
+      if (!this.#violations.has(guarantee)) this.#violations.set(guarantee, { guarantee, excerpt: `${excerpt}\n${when()}` })
   }
 }
 

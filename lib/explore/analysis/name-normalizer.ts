@@ -30,6 +30,8 @@ const generatedPrefixMax = 58
 const hashLabels = ['pod-template-hash', 'controller-revision-hash', 'controller.kubernetes.io/hash']
 /** Shorter Secret values, such as `true` or a port number, are not redacted because they also occur in unrelated text. */
 const secretLengthMin = 6
+/** Searching a text for this many words is faster than splitting it. */
+const searchedWordsMax = 32
 
 export class NameNormalizer {
   /** Maps each random word to its placeholder. */
@@ -89,7 +91,14 @@ export class NameNormalizer {
 
   #replaceRandomWords(text: string): string {
     const normalized = text.startsWith(tokenVolumePrefix) ? `${tokenVolumePrefix}*` : text
-    return this.#replacements.size === 0 ? normalized : normalized.replace(alphanumericWords, word => this.#replacements.get(word) ?? word)
+    if (!this.#mayHaveRandomWord(normalized)) return normalized
+    return normalized.replace(alphanumericWords, word => this.#replacements.get(word) ?? word)
+  }
+
+  #mayHaveRandomWord(text: string): boolean {
+    if (this.#replacements.size > searchedWordsMax) return true
+    for (const word of this.#replacements.keys()) if (text.includes(word)) return true
+    return false
   }
 
   #addObject(object: ApiObject): void {

@@ -115,7 +115,7 @@ export class ClusterRecorder {
       for (const change of changes) this.#recordChange(change)
       for (const { revision, object } of changesOf({
         ...reply,
-        changes: reply.changes.filter(({ key }) => key.startsWith('/registry/events/'))
+        changes: reply.changes.filter(({ key, object }) => key.startsWith('/registry/events/') && object?.includes('"Warning"'))
       }))
         if (object?.type === 'Warning' && !/the object has been modified/.test(object.message ?? object.note))
           this.#warnings.set(revision, object.reason)

@@ -49,10 +49,12 @@ export const isControlFolder = (folder: string): boolean => path.basename(folder
 
 function readSocketLink(defaultPath: string): string | undefined {
   try {
+    const link = fs.lstatSync(defaultPath)
+    if (!link.isSymbolicLink()) return undefined
     const target = fs.readlinkSync(defaultPath)
     const folder = path.dirname(target)
     // Check the owner, because a reboot removes the folder and any user could then create one with the same name.
-    return isControlFolder(folder) && fs.lstatSync(folder).uid === fs.lstatSync(defaultPath).uid ? target : undefined
+    return isControlFolder(folder) && fs.lstatSync(folder).uid === link.uid ? target : undefined
   } catch {
     return undefined
   }

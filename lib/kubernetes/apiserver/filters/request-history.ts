@@ -96,7 +96,7 @@ class RequestRecording implements HistoryRecord {
   get snapshot(): OpenRequest {
     const { responseMode, attributes } = this.#exchange
     const isStreaming = this.#hasResponseStarted || (responseMode === 'relay' && attributes.verb === 'watch')
-    return { ...this.#caller, ...toRecordedAttributes(attributes), state: this.isHeld ? 'held' : isStreaming ? 'streaming' : 'serving' }
+    return Object.assign(this.#describe(), { state: this.isHeld ? 'held' : isStreaming ? 'streaming' : 'serving' } as const)
   }
 
   recordName(name = '', generateName = ''): void {
@@ -131,9 +131,11 @@ class RequestRecording implements HistoryRecord {
     if (!this.#hasResponseStarted) this.#record(this.#exchange.answer?.reply.status ?? 0)
   }
 
-  get #caller(): RequestUser {
-    const { name, groups } = this.#exchange.incoming.user as User
-    return { user: name, groups }
+  /** Callers extend the result with `Object.assign`, because spreading it would give each record a shape of its own in V8. */
+  #describe(): RequestUser & RequestAttributes {
+    const { incoming, attributes } = this.#exchange
+    const { name: user, groups } = incoming.user as User
+    return { user, groups, ...toRecordedAttributes(attributes) }
   }
 
   #record(code: number): void {
@@ -148,9 +150,7 @@ class RequestRecording implements HistoryRecord {
     const changes = this.#changes
     const revision = changes.at(-1)?.revision
     const { query } = target
-    this.#recorder.add({
-      ...this.#caller,
-      ...toRecordedAttributes(attributes),
+    const outcome: Omit<RecordedRequest, keyof RequestUser | Exclude<keyof RequestAttributes, 'name'>> = {
       name: this.#name ?? attributes.name,
       code,
       changed: revision !== undefined,
@@ -163,7 +163,8 @@ class RequestRecording implements HistoryRecord {
       ...(verb === 'patch' && !incoming.isInternal && toBinaryString(incoming.body).includes('resourceVersion"') && { versioned: true }),
       ...(subresource === 'exec' && { command: query.all('command'), container: query.get('container') ?? '' }),
       tookMs: Math.round(this.#recorder.ctx.nowMs - this.#startMs)
-    })
+    }
+    this.#recorder.add(Object.assign(this.#describe(), outcome))
   }
 }
 
