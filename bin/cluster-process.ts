@@ -1,6 +1,7 @@
-// Runs a cluster in its own process for startCluster. It exits whenever its parent does, because the operating system then closes
-// the pipe that is its standard input.
+// Runs clusters in a separate process for lib/testing/cluster-process.ts. It exits whenever its parent does, because the operating system
+// then closes the pipe that is its standard input.
 
+import { createInterface } from 'node:readline'
 import { Cluster, ClusterStopped } from '../lib/cluster/index.js'
 import { connectToOuterProcess, isInnerProcess } from '../lib/cluster/namespaces/index.js'
 import { stopSignals } from '../lib/runtime/platform/index.js'
@@ -12,22 +13,37 @@ const sendToParent = (message: StartupReport): void => void process.stdout.write
 
 const stopping = new AbortController()
 const stop = (): void => stopping.abort()
-process.stdin.on('end', stop).on('error', stop).resume()
 process.stdout.on('error', stop)
 for (const signal of stopSignals) process.on(signal, stop)
 
-let cluster: Cluster | undefined
-try {
-  if (isInnerProcess()) await connectToOuterProcess()
-  const { usesMainThread = false, ...startOptions } = JSON.parse(process.argv[2] as string) as StartOptions & { usesMainThread?: boolean }
-  const options = await readStartOptions(startOptions)
-  cluster = await Cluster.start({ ...options, usesMainThread, keepsHistory: true, signal: stopping.signal })
-  await cluster.ready()
-  const { apiUrl: api, dashboardUrl: page, kubeconfig, dataDir } = cluster
-  sendToParent({ api, ...(page === undefined ? {} : { page }), kubeconfig, dataDir })
-  await cluster.ended
-} catch (error) {
-  if (!(error instanceof ClusterStopped)) sendToParent({ error: describeError(error) })
-  await cluster?.stop()
+let clusters = 0
+/** Clusters start one at a time, so that their reports are in order. */
+let lastStart: Promise<unknown> = Promise.resolve()
+
+async function start(optionsJson: string): Promise<Cluster | undefined> {
+  let cluster: Cluster | undefined
+  try {
+    if (isInnerProcess()) await connectToOuterProcess()
+    const { usesMainThread = false, ...startOptions } = JSON.parse(optionsJson) as StartOptions & { usesMainThread?: boolean }
+    const options = await readStartOptions(startOptions)
+    cluster = await Cluster.start({ ...options, usesMainThread, keepsHistory: true, signal: stopping.signal })
+    await cluster.ready()
+    const { apiUrl: api, dashboardUrl: page, kubeconfig, dataDir } = cluster
+    sendToParent({ api, ...(page === undefined ? {} : { page }), kubeconfig, dataDir })
+  } catch (error) {
+    if (!(error instanceof ClusterStopped)) sendToParent({ error: describeError(error) })
+    await cluster?.stop()
+  }
+  return cluster
 }
-process.exit()
+
+async function run(optionsJson: string): Promise<void> {
+  clusters++
+  const started = lastStart.then(() => start(optionsJson))
+  lastStart = started
+  await (await started)?.ended
+  if (--clusters === 0) process.exit()
+}
+
+void run(process.argv[2] as string)
+createInterface({ input: process.stdin }).on('line', run).on('close', stop).on('error', stop)

@@ -2,9 +2,6 @@
 //
 // However this process exits, the cluster stops too and leaves nothing behind. The cluster does not keep this process alive.
 
-import { type ChildProcess, spawn } from 'node:child_process'
-import type { Socket } from 'node:net'
-import { fileURLToPath } from 'node:url'
 import type {
   FollowParams,
   HistoryOptions,
@@ -15,19 +12,18 @@ import type {
   SettleReply,
   StoreChangesReply
 } from '../cluster/index.js'
-import { advanceClockInSteps, clusterProcessUrl, outerProcessUrl } from '../cluster/index.js'
+import { advanceClockInSteps } from '../cluster/index.js'
 import type { Fault } from '../faults/index.js'
 import { callControl, controlSocketPath } from '../io/control/node/index.js'
 import type { HistoryEntry } from '../kubernetes/apiserver/index.js'
 import type { ExecAnswer } from '../kubernetes/exec/index.js'
-import { survivesParent } from '../runtime/platform/index.js'
-import { launchEnv, launchOptions } from '../runtime/threads/index.js'
 import type { ClusterConfig } from '../topology/index.js'
 import { applyPrerequisite } from './apply-object-others-depend-on.js'
 import { storeExecResponses } from './canned-exec-responses.js'
 import { type ChaosMethods, createChaosMethods } from './chaos.js'
 import { type CheckOptions, checkCluster, type Verdict } from './check-guarantees.js'
 import { Client } from './client.js'
+import { ClusterProcess, type StartupReport } from './cluster-process.js'
 import { type ManifestFile, readManifestFiles } from './manifest-files.js'
 import { createImageMethods, type ImageMethods } from './register-images.js'
 import { fetchRequestHistory } from './request-history.js'
@@ -60,14 +56,7 @@ export interface StartOptions extends Partial<Omit<ClusterConfig, 'images' | 'ku
   readonly flags?: readonly string[]
 }
 
-/** The single line of JSON that the cluster's process prints. */
-export type StartupReport =
-  | { readonly api: string; readonly page?: string; readonly kubeconfig: string; readonly dataDir: string; readonly error?: never }
-  | { readonly error: string }
-
 const historyDefaultMs = 3_600_000 // The store keeps its history this long, because `check` reads it.
-const stopTimeoutMs = 20_000
-const errorBytesMax = 4_096 // How much stderr to show if the process reports no error.
 
 export class RunningCluster {
   /** The URL of the API server. */
@@ -78,19 +67,18 @@ export class RunningCluster {
   readonly page: string | undefined
   readonly dataDir: string
   readonly client: Client
-  readonly #process: ChildProcess
-  readonly #exited: Promise<unknown>
+  readonly #process: ClusterProcess
   readonly #programs: Programs = new Map()
   readonly #counts = { groups: 0, users: 0 }
+  #stopped: Promise<void> | undefined
 
-  constructor(report: Extract<StartupReport, { api: string }>, process: ChildProcess, exited: Promise<unknown>) {
+  constructor(report: Extract<StartupReport, { api: string }>, process: ClusterProcess) {
     this.api = report.api
     this.kubeconfig = report.kubeconfig
     this.page = report.page
     this.dataDir = report.dataDir
     this.client = new Client(report.kubeconfig)
     this.#process = process
-    this.#exited = exited
   }
 
   /** Injects or heals a fault, like `kabuki chaos`: `break({ action: 'kill', targets: ['control-0/store'] })`. Resolves to a summary. */
@@ -209,10 +197,8 @@ export class RunningCluster {
     this.#programs.clear()
     await Promise.all(programs.map(program => program.stop()))
     this.client.close()
-    this.#process.stdin?.end()
-    const timer = setTimeout(() => this.#process.kill('SIGKILL'), stopTimeoutMs)
-    await this.#exited
-    clearTimeout(timer)
+    this.#stopped ??= this.#process.stop(this.dataDir)
+    await this.#stopped
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -230,54 +216,17 @@ const advanceTimeoutMs = 540_000
 
 /** Starts a cluster. Resolves when the API is serving and every node is Ready. If that fails, it cleans up and rejects. */
 export function startCluster(options: StartOptions = {}): Promise<RunningCluster> {
-  return startClusterProcess(options, {})
+  return startClusterIn(new ClusterProcess(), options)
 }
 
-/** Settings for kabuki's own callers. */
-interface ProcessTuning {
-  /** The options for Node itself. */
-  readonly nodeOptions?: readonly string[]
-  readonly usesMainThread?: boolean
-}
-
-export async function startClusterProcess(
-  { crds = [], ...options }: StartOptions,
-  { nodeOptions = [], usesMainThread }: ProcessTuning
+/** With `usesMainThread`, the components run in the process's main thread, where faults cannot kill or pause them. */
+export async function startClusterIn(
+  process: ClusterProcess,
+  { crds = [], ...options }: StartOptions & { readonly usesMainThread?: boolean }
 ): Promise<RunningCluster> {
   const definitions = readManifestFiles('crds', crds) // Report bad files before a cluster starts.
-  // Keep the test runner's loaders and coverage out of the cluster's process.
-  const { NODE_OPTIONS: _, NODE_V8_COVERAGE: __, ...env } = process.env
-  const optionsJson = JSON.stringify({ historyMs: historyDefaultMs, ...options, usesMainThread })
-  const files = [...(usesRunc(options) ? [outerProcessUrl] : []), clusterProcessUrl].map(url => fileURLToPath(url))
-  const child = spawn(process.execPath, [...launchOptions(), ...nodeOptions, ...files, optionsJson], {
-    ...survivesParent,
-    stdio: 'pipe',
-    env: launchEnv(env)
-  })
-  const exited = new Promise(resolve => child.once('close', resolve))
-  let errors = ''
-  child.stderr.setEncoding('utf8').on('data', text => {
-    errors = (errors + text).slice(-errorBytesMax)
-    for (const [, warning] of text.matchAll(/KabukiWarning: (.*)/g)) process.emitWarning(warning, 'KabukiWarning')
-  })
-  child.stdin.on('error', () => undefined) // A write error means that the process has already exited.
-  const line = await new Promise<string>(resolve => {
-    let text = ''
-    child.stdout.setEncoding('utf8').on('data', chunk => {
-      text += chunk
-      if (text.endsWith('\n')) resolve(text)
-    })
-    child.once('error', error => resolve(JSON.stringify({ error: error.message })))
-    void exited.then(() => resolve(text))
-  })
-  const report: StartupReport = line === '' ? { error: errors.trim() || 'its process exited immediately' } : JSON.parse(line)
-  if (report.error !== undefined) {
-    await exited
-    throw new Error(`the cluster did not start: ${report.error}`)
-  }
-  child.unref()
-  for (const stream of [child.stdin, child.stdout, child.stderr]) (stream as unknown as Socket).unref()
-  const cluster = new RunningCluster(report, child, exited)
+  const report = await process.start({ historyMs: historyDefaultMs, ...options }, usesRunc(options))
+  const cluster = new RunningCluster(report, process)
   try {
     for (const image of options.images ?? []) if ('command' in image) await cluster.images.add(image.name, image.command, image)
     for (const file of definitions) await applyDefinitions(cluster.client, file)

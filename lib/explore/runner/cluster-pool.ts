@@ -3,6 +3,8 @@
 // A run that fails because of kabuki is repeated on a new cluster, and fewer run in parallel if the machine is overloaded.
 
 import { availableParallelism } from 'node:os'
+import { sustainedLoadOptions } from '../../runtime/threads/index.js'
+import { ClusterProcess } from '../../testing/index.js'
 import { type PermissionReport, PermissionTracker, type RecordedRun } from '../analysis/index.js'
 import { ExploreError } from './explore-error.js'
 import { detectOverload, internalFailureError, isCausedByLoad, rootCauseOf } from './machine-overload-detection.js'
@@ -47,6 +49,7 @@ export class ClusterPool {
   readonly #idle: ExploreWorker[] = []
   readonly #working = new Set<Promise<void>>()
   readonly #permissions = new PermissionTracker()
+  #processes: ClusterProcess[] = []
   #hasRun = false
   #retries = 0
   #longWaitingRuns = 0
@@ -116,7 +119,7 @@ export class ClusterPool {
       await Promise.resolve() // Yield, so that `#startNextJob` adds this task to `#working` before the task can finish.
       try {
         job.signal.throwIfAborted()
-        worker ??= await ExploreWorker.start(this.#options)
+        worker ??= await ExploreWorker.start(this.#options, this.#chooseProcess())
         await this.#runChain(worker, job)
       } catch (error) {
         this.#handleFailure(job, error)
@@ -127,6 +130,14 @@ export class ClusterPool {
     }
     if (worker !== undefined) this.#idle.push(worker)
     onExit()
+  }
+
+  /** Clusters in a main thread share one process per core, because V8 then has to optimize their code only once. */
+  #chooseProcess(): ClusterProcess {
+    this.#processes = this.#processes.filter(({ isRetired }) => !isRetired)
+    const isShared = this.#options.usesMainThread === true && this.#processes.length >= availableParallelism()
+    if (!isShared) this.#processes.push(new ClusterProcess(sustainedLoadOptions))
+    return (isShared ? this.#processes.toSorted((a, b) => a.clusters - b.clusters)[0] : this.#processes.at(-1)) as ClusterProcess
   }
 
   /** Runs the job, and then the queued jobs that can continue its run. */

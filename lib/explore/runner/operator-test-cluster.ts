@@ -2,8 +2,7 @@
 // because an operator that survives a reset keeps creating children.
 
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
-import { sustainedLoadOptions } from '../../runtime/threads/index.js'
-import { type Program, type RunningCluster, type StartOptions, startClusterProcess } from '../../testing/index.js'
+import { type ClusterProcess, type Program, type RunningCluster, type StartOptions, startClusterIn } from '../../testing/index.js'
 import { type RecordedRun, secondStorageClass } from '../analysis/index.js'
 import { type Baseline, ClusterRecorder, fetchBaseline } from './cluster-recorder.js'
 import { faultRunners } from './inject-planned-faults.js'
@@ -60,10 +59,9 @@ export class ExploreWorker implements RunEnvironment {
     this.#baseline = baseline
   }
 
-  static async start(options: SearchOptions): Promise<ExploreWorker> {
+  static async start(options: SearchOptions, process: ClusterProcess): Promise<ExploreWorker> {
     const defaults = options.cluster?.images?.length ? defaultsWithImages : clusterDefaults
-    const tuning = { nodeOptions: sustainedLoadOptions, usesMainThread: options.usesMainThread === true }
-    const cluster = await startClusterProcess({ ...defaults, ...options.cluster }, tuning)
+    const cluster = await startClusterIn(process, { ...defaults, ...options.cluster, usesMainThread: options.usesMainThread === true })
     try {
       // Real containers can run the commands, so they need no canned responses.
       if (options.cluster?.runtime !== 'runc') await cluster.answerExec([{}])

@@ -1,0 +1,94 @@
+// Launches the child process in which clusters run. Its other end is bin/cluster-process.ts.
+//
+// The first cluster's options are an argument, and those of further clusters are lines on its standard input. It responds to each with one
+// line, in order. It exits when its standard input closes, and does not keep this process alive.
+
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
+import type { Socket } from 'node:net'
+import { createInterface } from 'node:readline'
+import { fileURLToPath } from 'node:url'
+import { clusterProcessUrl, outerProcessUrl } from '../cluster/index.js'
+import { callControl, controlSocketPath } from '../io/control/node/index.js'
+import { survivesParent } from '../runtime/platform/index.js'
+import { launchEnv, launchOptions } from '../runtime/threads/index.js'
+
+/** The line of JSON that the process prints for a cluster. */
+export type StartupReport =
+  | { readonly api: string; readonly page?: string; readonly kubeconfig: string; readonly dataDir: string; readonly error?: never }
+  | { readonly error: string }
+
+/** A user's module, such as a scheduler plugin, may print other lines. */
+const reportPattern = /^\{"(api|error)":".*\}$/
+const stopTimeoutMs = 20_000
+const errorBytesMax = 4_096 // How much stderr to show if the process reports no error.
+
+export class ClusterProcess {
+  /** The number of clusters that are starting or running. */
+  clusters = 0
+  /** Set once the process has ended, or one of its clusters has stopped, perhaps after a failure. It must get no more clusters. */
+  isRetired = false
+  readonly #nodeOptions: readonly string[]
+  readonly #waiting: ((report: StartupReport) => void)[] = []
+  #child: ChildProcessWithoutNullStreams | undefined
+  #exited: Promise<unknown> | undefined
+
+  constructor(nodeOptions: readonly string[] = []) {
+    this.#nodeOptions = nodeOptions
+  }
+
+  /** Resolves when the cluster is ready. A cluster with real containers must be the only one. */
+  async start(options: object, hasRealContainers: boolean): Promise<Extract<StartupReport, { api: string }>> {
+    this.clusters++
+    if (this.#child === undefined) this.#launch(JSON.stringify(options), hasRealContainers)
+    else this.#child.stdin.write(`${JSON.stringify(options)}\n`)
+    this.#keepAlive(true)
+    const report = await new Promise<StartupReport>(resolve => this.#waiting.push(resolve))
+    if (report.error !== undefined) {
+      await this.stop(undefined)
+      throw new Error(`the cluster did not start: ${report.error}`)
+    }
+    this.#keepAlive(this.#waiting.length > 0)
+    return report
+  }
+
+  /** Stops one cluster. If it is the last, this waits until all are cleaned up. */
+  async stop(dataDir: string | undefined): Promise<void> {
+    this.isRetired = true
+    if (--this.clusters > 0) {
+      // If this fails, the cluster stops with the process.
+      if (dataDir !== undefined) await callControl(controlSocketPath(dataDir), { method: 'down', params: {} }, stopTimeoutMs).catch(() => 0)
+      return
+    }
+    this.#child?.stdin.end()
+    const timer = setTimeout(() => this.#child?.kill('SIGKILL'), stopTimeoutMs)
+    await this.#exited
+    clearTimeout(timer)
+  }
+
+  #launch(optionsJson: string, hasRealContainers: boolean): void {
+    // Keep the test runner's loaders and coverage out of the cluster's process.
+    const { NODE_OPTIONS: _, NODE_V8_COVERAGE: __, ...env } = process.env
+    const files = [...(hasRealContainers ? [outerProcessUrl] : []), clusterProcessUrl].map(url => fileURLToPath(url))
+    const args = [...launchOptions(), ...this.#nodeOptions, ...files, optionsJson]
+    const child = spawn(process.execPath, args, { ...survivesParent, stdio: 'pipe', env: launchEnv(env) })
+    let errors = ''
+    child.stderr.setEncoding('utf8').on('data', text => {
+      errors = (errors + text).slice(-errorBytesMax)
+      for (const [, warning] of text.matchAll(/KabukiWarning: (.*)/g)) process.emitWarning(warning, 'KabukiWarning')
+    })
+    child.stdin.on('error', () => undefined) // A write error means that the process has already exited.
+    createInterface({ input: child.stdout }).on('line', line => reportPattern.test(line) && this.#waiting.shift()?.(JSON.parse(line)))
+    const fail = (error: string): void => {
+      this.isRetired = true
+      for (const resolve of this.#waiting.splice(0)) resolve({ error })
+    }
+    child.once('error', error => fail(error.message))
+    this.#exited = new Promise(resolve => child.once('close', resolve)).then(() => fail(errors.trim() || 'its process exited immediately'))
+    this.#child = child
+  }
+
+  #keepAlive(isNeeded: boolean): void {
+    const child = this.#child as ChildProcessWithoutNullStreams
+    for (const handle of [child, child.stdin, child.stdout, child.stderr] as unknown as Socket[]) handle[isNeeded ? 'ref' : 'unref']()
+  }
+}
