@@ -58,6 +58,7 @@ async function runPlans(count: number): Promise<Sample[]> {
     steps: readWorkload(example('steps')).steps,
     command: [process.execPath, example('operator.mjs'), '--mended'],
     program: { crds: example('crd.yaml') },
+    usesMainThread: true,
     jobs
   }
   const { reference, plans } = await runExploration({ ...options, isListOnly: true })

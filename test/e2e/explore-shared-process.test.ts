@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import t from 'tap'
+import { clustersPerProcess } from '../../lib/explore/runner/cluster-pool.js'
 import { canUseMainThread, ExploreWorker } from '../../lib/explore/runner/operator-test-cluster.js'
 import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
 import { sustainedLoadOptions } from '../../lib/runtime/threads/index.js'
@@ -22,6 +23,16 @@ t.test('the components keep their threads if a user can inject faults into them 
     [{ cluster: { flags: ['--thread-memory-bytes=1000000000'] } }, false]
   ]
   for (const [options, expected] of rows) t.equal(canUseMainThread({ steps, ...options }), expected, JSON.stringify(options))
+})
+
+t.test('clusters share a process only if cores are scarce, and at most four do', async t => {
+  const rows = [
+    { jobs: 4, cores: 16, clusters: 1 },
+    { jobs: 8, cores: 8, clusters: 2 },
+    { jobs: 4, cores: 2, clusters: 4 },
+    { jobs: 64, cores: 2, clusters: 4 }
+  ]
+  for (const { jobs, cores, clusters } of rows) t.equal(clustersPerProcess(jobs, cores), clusters, `${jobs} jobs on ${cores} cores`)
 })
 
 const ask = (cluster, method: string) => callControl(controlSocketPath(cluster.dataDir), { method, params: {} }, timeout)

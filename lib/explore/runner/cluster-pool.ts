@@ -33,6 +33,13 @@ const plansPerRunMax = 20
 const longWaitMs = 10_000
 /** Runs that skip their waits are CPU-bound, so fewer of them share a core. Each extra cluster also costs a start and a warm-up. */
 const clockJobsPerCore = 2
+const clustersPerProcessMax = 4
+
+/**
+ * Clusters share a process, because V8 then optimizes their code only once. They take about half of the CPU time, so one
+ * thread can serve the jobs of two cores.
+ */
+export const clustersPerProcess = (jobs: number, cores: number): number => Math.min(clustersPerProcessMax, Math.ceil((2 * jobs) / cores))
 
 export class ClusterPool {
   size: number
@@ -132,12 +139,12 @@ export class ClusterPool {
     onExit()
   }
 
-  /** Clusters in a main thread share one process per core, because V8 then has to optimize their code only once. */
   #chooseProcess(): ClusterProcess {
+    const limit = this.#options.usesMainThread ? clustersPerProcess(this.size, availableParallelism()) : 1
     this.#processes = this.#processes.filter(({ isRetired }) => !isRetired)
-    const isShared = this.#options.usesMainThread === true && this.#processes.length >= availableParallelism()
-    if (!isShared) this.#processes.push(new ClusterProcess(sustainedLoadOptions))
-    return (isShared ? this.#processes.toSorted((a, b) => a.clusters - b.clusters)[0] : this.#processes.at(-1)) as ClusterProcess
+    const chosen = this.#processes.find(({ clusters }) => clusters < limit) ?? new ClusterProcess(sustainedLoadOptions)
+    if (chosen.clusters === 0) this.#processes.push(chosen)
+    return chosen
   }
 
   /** Runs the job, and then the queued jobs that can continue its run. */
