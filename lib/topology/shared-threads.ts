@@ -1,8 +1,8 @@
 // Decides which components share a thread.
 //
-// By default each kubelet and kube-proxy has its own thread on the first eight nodes, so a fault or a hang of one does not affect another. Further nodes share
-// threads, because each thread takes about 13 MB and 60 ms to start. The actors that run containers never share a thread: a paused
-// machine must stop its containers' programs, which are not actors.
+// By default each kubelet and kube-proxy has its own thread on the first eight nodes, so a fault or a hang of one does not affect another.
+// Further nodes share threads, because each thread takes about 13 MB and 60 ms to start. The actors that run containers never share a
+// thread: a paused machine must stop its containers' programs, which are not actors.
 
 import type { ClusterConfig } from './cluster-config.js'
 
