@@ -48,6 +48,15 @@ t.test('a denied request is reported', async t => {
   )
 })
 
+t.test('failed calls excuse a command that varies without faults, but not one that only a fault changes', async t => {
+  const call = s => s.record({ failedCalls: [{ target: 'db.default:5432', reason: 'simulated' }] })
+  const finding = { verdict: 'finding', step: 'delete', lines: [], plan: {}, run: runWith(call) }
+  const verdictOf = (id: string, times: number) =>
+    accountForFailedCalls(referenceOf(deleted, call), { ...finding, id, withoutFault: { times, of: 9 } }).verdict
+  t.strictSame([verdictOf('not-run:exec', 3), verdictOf('also-run:exec', 1)], ['note', 'note'])
+  t.strictSame([verdictOf('not-run:exec', 0), verdictOf('differs:pod', 3)], ['finding', 'finding'])
+})
+
 t.test('failed calls excuse a difference, unless the operator does its work despite them', async t => {
   const call = s => s.record({ failedCalls: [{ target: 'db.default:5432', reason: 'simulated' }] })
   const finding = { id: 'x', verdict: 'finding', step: 'delete', lines: [], change: {}, run: runWith(call) }

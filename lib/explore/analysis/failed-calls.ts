@@ -26,6 +26,9 @@ const destinationsOf = (steps: readonly RecordedStep[]): string[] =>
     failedCalls.map(({ reason, target }) => (reason === 'simulated' ? target.replace(/.*:/, '') : target))
   )
 
+/** An operator that cannot see whether a command worked retries it on a timer, so the command varies even without faults. */
+const isVaryingCommand = ({ id, withoutFault }: Finding): boolean => /^(not|also)-run:/.test(id) && withoutFault.times > 0
+
 /**
  * Turns a finding into a note if failed calls may explain it. They do not if the operator does its work in the reference although its calls
  * fail there too, or in `passedUpdates`, which are steps in which it applied an update correctly.
@@ -41,6 +44,7 @@ export function accountForFailedCalls(reference: Reference, finding: Finding, pa
     return finding.change === undefined ? (finding.plan ? steps : []) : (creation ?? [])
   })
   const usual = new Set(destinationsOf([...comparable, ...passedUpdates]))
-  if (destinationsOf(failing).every(destination => usual.has(destination)) && !finding.mayNeedApplication) return finding
+  const isUsual = destinationsOf(failing).every(destination => usual.has(destination))
+  if (isUsual && !finding.mayNeedApplication && !isVaryingCommand(finding)) return finding
   return { ...finding, verdict: 'note', why, isBlocked: true }
 }
