@@ -24,7 +24,7 @@ async function start(optionsJson: string): Promise<Cluster | undefined> {
   let cluster: Cluster | undefined
   try {
     if (isInnerProcess()) await connectToOuterProcess()
-    const { usesMainThread = false, ...startOptions } = JSON.parse(optionsJson) as StartOptions & { usesMainThread?: boolean }
+    const { options: startOptions, usesMainThread } = JSON.parse(optionsJson) as { options: StartOptions; usesMainThread: boolean }
     const options = await readStartOptions(startOptions)
     cluster = await Cluster.start({ ...options, usesMainThread, keepsHistory: true, signal: stopping.signal })
     await cluster.ready()

@@ -222,10 +222,11 @@ export function startCluster(options: StartOptions = {}): Promise<RunningCluster
 /** With `usesMainThread`, the components run in the process's main thread, where faults cannot kill or pause them. */
 export async function startClusterIn(
   process: ClusterProcess,
-  { crds = [], ...options }: StartOptions & { readonly usesMainThread?: boolean }
+  { crds = [], ...options }: StartOptions,
+  usesMainThread = false
 ): Promise<RunningCluster> {
   const definitions = readManifestFiles('crds', crds) // Report bad files before a cluster starts.
-  const report = await process.start({ historyMs: historyDefaultMs, ...options }, usesRunc(options))
+  const report = await process.start({ options: { historyMs: historyDefaultMs, ...options }, usesMainThread }, usesRunc(options))
   const cluster = new RunningCluster(report, process)
   try {
     for (const image of options.images ?? []) if ('command' in image) await cluster.images.add(image.name, image.command, image)

@@ -6,7 +6,7 @@ import { clustersPerProcess } from '../../lib/explore/runner/cluster-pool.js'
 import { canUseMainThread, ExploreWorker } from '../../lib/explore/runner/operator-test-cluster.js'
 import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
 import { sustainedLoadOptions } from '../../lib/runtime/threads/index.js'
-import { ClusterProcess, startClusterIn } from '../../lib/testing/index.js'
+import { ClusterProcess, startCluster, startClusterIn } from '../../lib/testing/index.js'
 import { until } from './cli-cluster-harness.js'
 
 const timeout = 120_000
@@ -72,6 +72,11 @@ t.test('a cluster that cannot start does not end the others', { timeout }, async
   await t.rejects(startClusterIn(shared, { kubernetesVersion: '1.2' }), /the cluster did not start: .*1\.2/)
   t.strictSame(await Promise.all(clusters.map(phasesIn)), [[], []])
   t.ok(shared.isRetired)
+})
+
+t.test('startCluster does not offer the main thread to users', { timeout }, async t => {
+  const starting = startCluster({ usesMainThread: true }).then(cluster => cluster.stop())
+  await t.rejects(starting, /unknown option/)
 })
 
 t.test('the output of a module is not mistaken for the startup report', { timeout }, async t => {

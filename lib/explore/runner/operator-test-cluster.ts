@@ -61,7 +61,7 @@ export class ExploreWorker implements RunEnvironment {
 
   static async start(options: SearchOptions, process: ClusterProcess): Promise<ExploreWorker> {
     const defaults = options.cluster?.images?.length ? defaultsWithImages : clusterDefaults
-    const cluster = await startClusterIn(process, { ...defaults, ...options.cluster, usesMainThread: options.usesMainThread === true })
+    const cluster = await startClusterIn(process, { ...defaults, ...options.cluster }, options.usesMainThread)
     try {
       // Real containers can run the commands, so they need no canned responses.
       if (options.cluster?.runtime !== 'runc') await cluster.answerExec([{}])
