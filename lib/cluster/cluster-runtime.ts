@@ -46,7 +46,7 @@ export class ClusterRuntime extends Runtime {
   kernel: KernelRules | undefined
   /** The pods that have an address of their own, as their kubelets report them. */
   readonly pods = new Map<string, NonNullable<AddressAssignment['pod']>>()
-  readonly faultyVolumes = new FaultyVolumes(this.pods)
+  readonly faultyVolumes = new FaultyVolumes(this.pods, this.seed)
   /** Maps a pod's address to the kinds of its traffic that link faults cannot affect. */
   readonly bypasses = new Map<string, Set<string>>()
   /** Applies the active link faults to an address whose pod has changed. The fault host sets it. */

@@ -1,20 +1,29 @@
 // Knows the mounted faulty volumes, and sends faults to their servers. It runs in the main thread, so that it reaches a
 // volume while its node is paused or has no power.
 
-import type { LostData, MountedFaultyVolume } from '../containers/faulty-volume/index.js'
+import { createHash } from 'node:crypto'
+import type { MountedFaultyVolume, VolumeChanges } from '../containers/faulty-volume/index.js'
 import { VolumeControl } from '../containers/faulty-volume/node/index.js'
 import type { DiskCondition } from '../runtime/actor/index.js'
 
 type Pod = MountedFaultyVolume['pods'][number]
 type ConditionOf = (pods: readonly Pod[]) => DiskCondition
 
+/** `changes` is undefined if the volume's server did not reply. */
+export interface VolumeOutcome extends Pick<MountedFaultyVolume, 'claim' | 'mounts'> {
+  readonly changes: VolumeChanges | undefined
+}
+
 export class FaultyVolumes {
   readonly #currentPods: ReadonlyMap<string, Pod>
   readonly #bySocket = new Map<string, { readonly volume: MountedFaultyVolume; readonly control: VolumeControl }>()
+  readonly #seed: number
+  #faultCount = 0
   #conditionOf: ConditionOf | undefined
 
   /** The values of `currentPods` have the latest labels, which may have changed since a volume was mounted. */
-  constructor(currentPods: ReadonlyMap<string, Pod>) {
+  constructor(currentPods: ReadonlyMap<string, Pod>, seed: number) {
+    this.#seed = seed
     this.#currentPods = currentPods
   }
 
@@ -40,10 +49,17 @@ export class FaultyVolumes {
     await Promise.all([...this.#bySocket.values()].map(({ volume, control }) => control.setCondition(conditionOf(this.#podsOf(volume)))))
   }
 
-  /** `lost` is undefined for a volume whose server did not reply. A volume without pods was unmounted, which syncs it. */
-  cutPower(machine: string): Promise<{ readonly claim: string; readonly lost: LostData | undefined }[]> {
+  /** A volume without pods was unmounted, which syncs it. */
+  cutPower(machine: string): Promise<VolumeOutcome[]> {
+    const seedOf = this.#nextSeeds()
     const affected = [...this.#bySocket.values()].filter(({ volume }) => volume.machine === machine && volume.pods.length > 0)
-    return Promise.all(affected.map(async ({ volume, control }) => ({ claim: volume.claim, lost: await control.cutPower() })))
+    return Promise.all(affected.map(async ({ volume, control }) => ({ ...volume, changes: await control.cutPower(seedOf(volume)) })))
+  }
+
+  /** Each fault gives each claim its own seed, which does not depend on the order in which they were mounted. */
+  #nextSeeds(): (volume: MountedFaultyVolume) => number {
+    const count = ++this.#faultCount
+    return ({ claim }) => createHash('sha256').update(`${this.#seed} ${count} ${claim}`).digest().readUInt32LE()
   }
 
   #podsOf({ pods }: MountedFaultyVolume): readonly Pod[] {

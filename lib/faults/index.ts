@@ -21,7 +21,15 @@ export { type FaultList, type FaultRecord, formatHitCount } from './fault-status
 export { affectsWritePath, writeDelayMs } from './faults-that-block-writes.js'
 export { describeFault, formatFault } from './format-fault.js'
 export { type FaultEvent, type Injected, Injector } from './injector.js'
-export { type FaultHitCounts, type FaultHost, type HostAction, needsRunningTarget, type PodAction } from './injector-backend-interface.js'
+export {
+  type ActionReport,
+  type DamagedFile,
+  type FaultHitCounts,
+  type FaultHost,
+  type HostAction,
+  needsRunningTarget,
+  type PodAction
+} from './injector-backend-interface.js'
 export { performOnPod } from './kill-or-pause-pod.js'
 export { volumeConditionOf } from './kinds/disk-faults.js'
 export { downtimeMsOf } from './kinds/kill.js'

@@ -39,6 +39,23 @@ export interface PodAction {
 export const needsRunningTarget = (action: HostAction): action is Extract<HostAction, { readonly act: 'kill' | 'pause' }> =>
   action.act === 'pause' || (action.act === 'kill' && !action.stayDown && action.forMs === undefined)
 
+/** A file of a faulty volume that a fault has changed. */
+export interface DamagedFile {
+  /** The claim, as `namespace/name`. */
+  readonly claim: string
+  /** The path in a container, or a relative path in the volume if no container sees the file. */
+  readonly path: string
+  readonly change: 'lost' | 'torn' | 'removed' | 'restored' | 'reverted' | 'permissions'
+  /** How many bytes were unsynced. */
+  readonly bytes?: number
+}
+
+/** The result of an action that can change files. */
+export interface ActionReport {
+  readonly description: string
+  readonly files: readonly DamagedFile[]
+}
+
 export interface FaultHost {
   /** Returns the current time on the real clock. */
   nowMs(): number
@@ -54,7 +71,7 @@ export interface FaultHost {
   /** Applies the conditions. It returns promptly even if components are down, and they receive the conditions when they restart. */
   applyConditions(conditions: FaultConditions): HostResult<void>
   /** Performs an action after the fault's conditions have been applied. Returns a description of what was done. */
-  perform(action: HostAction): HostResult<string>
+  perform(action: HostAction): HostResult<string | ActionReport>
   hitCounts(): HostResult<FaultHitCounts>
 }
 

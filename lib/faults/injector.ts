@@ -22,7 +22,7 @@ import {
   planHealingWithTopology,
   resumeWarnings
 } from './healing.js'
-import type { FaultHitCounts, FaultHost, HostAction } from './injector-backend-interface.js'
+import type { ActionReport, DamagedFile, FaultHitCounts, FaultHost, HostAction } from './injector-backend-interface.js'
 import { bypassWarnings } from './kinds/link-warnings.js'
 import { formatLines, formatNames } from './message-formatting.js'
 import { readFault } from './read-fault.js'
@@ -38,6 +38,8 @@ export interface Injected {
   readonly targets: readonly string[]
   /** Describes any aspects of the target that the fault cannot affect. Absent if there are none. */
   readonly warnings?: readonly string[]
+  /** The files that the fault changed, up to 100 for each faulty volume. Absent if there are none. */
+  readonly files?: readonly DamagedFile[]
 }
 
 /** `began` is emitted for every fault, including instant ones, `heal` and `resume`. `ended` is emitted for faults that were active. */
@@ -187,11 +189,11 @@ export class Injector {
     if (staysActive) this.#faults.add(active)
     this.#starting.add(active)
     const isHealed = (): boolean => staysActive && !this.#faults.has(active)
-    let descriptions: readonly string[]
+    let reports: readonly ActionReport[]
     try {
       yield* awaitAll(actions.map(hostAction => this.#host.prepare(hostAction)))
       if (staysActive) yield* this.#applyConditions()
-      descriptions = isHealed() ? [`${id} was ended before it began`] : yield* this.#perform(actions)
+      reports = isHealed() ? [{ description: `${id} was ended before it began`, files: [] }] : yield* this.#perform(actions)
     } catch (error) {
       this.#faults.delete(active)
       yield* this.#applyConditions()
@@ -209,12 +211,14 @@ export class Injector {
     const others = staysActive ? this.#faults.overlapping(active).map(other => other.id) : []
     const overlapNote =
       others.length === 0 ? '' : `\nalso active on this target: ${formatNames(others)}; an effect lasts until its last fault ends`
-    return toInjectionResult(record, (kind.resultMessage?.({ id, fault, hit }, descriptions) ?? formatLines(descriptions)) + overlapNote)
+    const [descriptions, files] = [reports.map(({ description }) => description), reports.flatMap(report => report.files)]
+    const message = kind.resultMessage?.({ id, fault, hit }, descriptions) ?? formatLines(descriptions)
+    return { ...toInjectionResult(record, message + overlapNote), ...(files.length > 0 && { files }) }
   }
 
   /** Performs the actions. Killing a paused container also ends its pause, because a container never restarts at the same address. */
-  *#perform(actions: readonly HostAction[]): FaultSteps<readonly string[]> {
-    const descriptions = yield* awaitAll(actions.map(hostAction => this.#host.perform(hostAction)))
+  *#perform(actions: readonly HostAction[]): FaultSteps<readonly ActionReport[]> {
+    const results = yield* awaitAll(actions.map(hostAction => this.#host.perform(hostAction)))
     const killed = new Set(
       actions.flatMap(hostAction =>
         hostAction.act === 'kill' ? [hostAction.target] : hostAction.act === 'terminate' ? [hostAction.machine] : []
@@ -223,7 +227,7 @@ export class Injector {
     const hasContainer = ({ hit }: ActiveFault): boolean => hit.held.some(isTransient)
     if (killed.size > 0 && this.#faults.all.some(hasContainer))
       yield* this.#end([], active => (hasContainer(active) ? withoutComponents(active.hit, killed, isTransient) : active.hit))
-    return descriptions
+    return results.map(result => (typeof result === 'string' ? { description: result, files: [] } : result))
   }
 
   *#applyConditions(): FaultSteps<void> {
@@ -245,7 +249,7 @@ export class Injector {
     const paused = pausedPods(this.#faults.all)
     const ended = yield* this.#end(faultsToEnd, remainingOf)
     const warnings = paused.length === 0 ? [] : resumeWarnings(paused, this.#faults.all, this.conditions.parts)
-    const descriptions = yield* this.#perform(actions)
+    const descriptions = (yield* this.#perform(actions)).map(({ description }) => description)
     const endedById = ended.find(entry => entry.id === fault.targets[0])
     const record = {
       ...faultRecordOf({ id, fault, hit, holdsComponents: false, warnings, sinceMs }),

@@ -74,7 +74,10 @@ await applyPod('plain', { storageClassName: 'standard' })
 
 await t.test('a power loss takes unsynced data from faulty claims only, and reports it', async t => {
   for (const pod of ['other', 'plain', 'db']) await sh(pod, 'echo safe >/part/f; sync /part/f; echo risky >>/part/f')
-  t.match(await cluster.kabukiOk('chaos', 'kill', 'worker-1', '--power'), 'claim default/db lost 6 unsynced bytes in 1 file')
+  t.match(
+    await cluster.kabukiOk('chaos', 'kill', 'worker-1', '--power'),
+    'claim default/db lost unsynced changes to 1 file\n/v/part/f lost 6 unsynced bytes'
+  )
   t.equal(await sh('db', 'cat part/f'), 'safe\n')
   t.equal(await sh('plain', 'cat part/f'), 'safe\nrisky\n')
 })

@@ -129,6 +129,6 @@ t.test('disk faults combine on the faulty volumes of a pod, and are rejected for
   t.strictSame(volumeConditionOf(host.conditions.volumes, pods), {})
   t.match(host.inject({ action: 'fail-disk', targets: ['pod/web-0'] }), { warnings: [/unlike on ext4/] })
   t.match(host.inject({ action: 'kill', targets: ['worker-1'], power: true }), {
-    warnings: [/only claims/, /names are durable .* never torn/, /syncfs .* install perl/]
+    warnings: [/only claims/, /syncfs .* install perl/]
   })
 })

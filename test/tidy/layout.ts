@@ -262,8 +262,12 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/containers/pod-network': { imports: [...ports, 'lib/kubernetes/network'], types: ['lib/kubernetes/kubelet'] },
   'lib/containers/pod-network/node': { imports: [...realPorts, 'lib/kubernetes/network', 'lib/containers/pod-network'], node: true },
-  'lib/containers/faulty-volume': { imports: [], types: ['lib/runtime/actor'] },
-  'lib/containers/faulty-volume/node': { imports: of('containers', 'directories faulty-volume'), types: ['lib/runtime/actor'], node: true },
+  'lib/containers/faulty-volume': { imports: ['lib/runtime/std'], types: ['lib/runtime/actor'] },
+  'lib/containers/faulty-volume/node': {
+    imports: ['lib/runtime/std', ...of('containers', 'directories faulty-volume')],
+    types: ['lib/runtime/actor'],
+    node: true
+  },
   'lib/containers/runc/volumes': {
     imports: ['lib/runtime/std', 'lib/io/namespace/node', ...of('containers', 'directories faulty-volume faulty-volume/node')],
     types: ['lib/kubernetes/kubelet'],

@@ -1,6 +1,7 @@
 // Adds Kubernetes faults to the generic faults of actors on threads. It maps each action and condition to the code that applies it.
 
 import {
+  type ActionReport,
   bootRequestFor,
   type FaultBase,
   type FaultConditions,
@@ -23,10 +24,11 @@ import { wipeDisk } from '../data-dir.js'
 import type { ClusterActors, ClusterInfo } from '../read-only-cluster-views.js'
 import { ApiRules } from './api-rules.js'
 import { publishMachineAddresses, setLinks, stoppedNodes } from './broadcast-link-faults.js'
-import { applyDiskConditions, corruptMemberLog, cutVolumePower } from './disk-faults.js'
+import { applyDiskConditions, corruptMemberLog } from './disk-faults.js'
 import { actOnPod, applyPodConditions } from './pod-faults.js'
 import { setTraffic } from './pod-traffic-faults.js'
 import { TopologyDiscovery } from './topology-discovery.js'
+import { cutVolumePower } from './volume-faults.js'
 
 export class ClusterFaultHost extends ThreadsHost {
   readonly #cluster: ClusterInfo
@@ -93,7 +95,7 @@ export class ClusterFaultHost extends ThreadsHost {
     await Promise.all([runtime.kernel?.set({ stopped }), names.join() !== before.join() && runtime.publish(stoppedNodesName, names)])
   }
 
-  override async perform(act: HostAction): Promise<string> {
+  override async perform(act: HostAction): Promise<string | ActionReport> {
     const boot = bootRequestFor(act, this.#cluster.topology.machines)
     if (boot !== undefined) this.components.tellSupervisor(machineOf(boot.address), 'setBoot', boot)
     switch (act.act) {
@@ -135,12 +137,10 @@ export class ClusterFaultHost extends ThreadsHost {
   }
 
   /** Volumes lose power after their containers have frozen, so that no program sees its data disappear. */
-  async #kill(act: Extract<HostAction, { readonly act: 'kill' }>): Promise<string> {
+  async #kill(act: Extract<HostAction, { readonly act: 'kill' }>): Promise<string | ActionReport> {
     const runc = act.power ? this.components.targets.named(act.target).parts.find(({ actor }) => actor === 'runc') : undefined
-    const killed = await super.perform(act)
-    return runc === undefined
-      ? killed
-      : [killed, ...(await cutVolumePower(this.#cluster.runtime.faultyVolumes, machineOf(runc.address)))].join('\n')
+    const killed = await this.components.kill(act)
+    return runc === undefined ? killed : cutVolumePower(this.#cluster.runtime.faultyVolumes, machineOf(runc.address), killed)
   }
 
   /** Terminates a cloud instance. Its disk is wiped, and the cloud provider stops listing it. */

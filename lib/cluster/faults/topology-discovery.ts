@@ -68,7 +68,7 @@ export class TopologyDiscovery {
     })
     const names = new Set(machines.map(({ name }) => name))
     const markIfExternal = (pod: PodInfo): PodInfo => (pod.node === '' || names.has(pod.node) ? pod : { ...pod, isForeign: true })
-    const faultyVolumes = this.#cluster.runtime.faultyVolumes.mounted.map(({ socket: _, ...volume }) => volume)
+    const faultyVolumes = this.#cluster.runtime.faultyVolumes.mounted.map(({ socket: _, mounts: _mounts, ...volume }) => volume)
     const localTopology = {
       machines,
       parts,

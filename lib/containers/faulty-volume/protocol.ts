@@ -14,18 +14,43 @@ export interface VolumeServerOptions {
 }
 
 export interface VolumeServerInfo {
-  /** The Unix socket that takes a `VolumeCommand` on each line, and replies to each with a `LostData`. */
+  /** The Unix socket that takes a `VolumeCommand` on each line, and replies to each with `VolumeChanges`. */
   readonly socket: string
   /** False if the server cannot notice sync(2) and syncfs(2). */
   readonly detectsSync: boolean
 }
 
-export type VolumeCommand = { readonly type: 'setCondition'; readonly condition: DiskCondition } | { readonly type: 'cutPower' }
+export type VolumeCommand =
+  | { readonly type: 'setCondition'; readonly condition: DiskCondition }
+  | { readonly type: 'cutPower'; readonly seed: number }
 
-export interface LostData {
-  readonly files: number
-  readonly bytes: number
+export interface ChangedFile {
+  /** The path from the root of the volume. */
+  readonly path: string
+  readonly change: 'lost' | 'torn' | 'removed' | 'restored' | 'reverted' | 'permissions'
+  readonly bytes?: number
+}
+
+export interface VolumeChanges {
+  /** The first `listedFilesMax` of the `fileCount` changed files. */
+  readonly files: readonly ChangedFile[]
+  readonly fileCount: number
   readonly earlySave?: EarlySave
+  /** Why the command failed. */
+  readonly error?: string
+}
+
+const listedFilesMax = 100
+
+export const listChanges = (files: readonly ChangedFile[]): VolumeChanges => ({
+  files: files.toSorted((a, b) => (a.path < b.path ? -1 : 1)).slice(0, listedFilesMax),
+  fileCount: files.length
+})
+
+/** A container sees the volume's `subPath` at `path`. */
+export interface VolumeMountPath {
+  readonly path: string
+  readonly subPath: string
 }
 
 /** Data became durable without a sync of its file, and would otherwise still be unsynced. */
@@ -41,5 +66,6 @@ export interface MountedFaultyVolume extends VolumeServerInfo {
   readonly machine: string
   /** The claim, as `namespace/name`. */
   readonly claim: string
+  readonly mounts: readonly (VolumeMountPath & { readonly pod: string })[]
   readonly pods: readonly { readonly namespace: string; readonly name: string; readonly labels: Readonly<Record<string, string>> }[]
 }

@@ -1,7 +1,7 @@
 // Counts the blocks and inodes of a volume, and decides what fits. As on a disk, holes take no space, and overwriting
 // needs none.
 
-import { pageBytes } from './unsynced-data.js'
+import { pageBytes } from './dirty-file.js'
 
 const filesMin = 1024
 /** This also bounds the inodes that the server keeps in memory. */

@@ -92,12 +92,7 @@ function volumeWarnings({ hit }: ResolvedFault, topology: FaultTopology): string
   const syncWarnings = faulty.every(({ detectsSync }) => detectsSync)
     ? []
     : ['data that only sync or syncfs saved is lost too: install perl']
-  if (faulty.length > 0)
-    return [
-      'only claims of the StorageClass faulty lose data',
-      'file names are durable at once, and writes are never torn',
-      ...syncWarnings
-    ]
+  if (faulty.length > 0) return ['only claims of the StorageClass faulty lose data', ...syncWarnings]
   const warnings = runtimeWarnings(
     { ...hit, machines },
     topology,

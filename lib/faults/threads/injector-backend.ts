@@ -2,6 +2,7 @@
 
 import { networkFaultsOf, setDiskConditions } from '../../runtime/threads/index.js'
 import {
+  type ActionReport,
   emptyConditions,
   type FaultConditions,
   type FaultHitCounts,
@@ -93,7 +94,7 @@ export class ThreadsHost implements FaultHost {
     ])
   }
 
-  async perform(action: HostAction): Promise<string> {
+  async perform(action: HostAction): Promise<string | ActionReport> {
     if (action.act === 'kill') return this.components.kill(action)
     if (action.act === 'pause') return `paused ${this.components.targets.named(action.target).kind} ${action.target}`
     throw needsClusterError(action)

@@ -69,7 +69,7 @@ export class Runtime implements ThreadDirectory {
   readonly #watchdog: Watchdog
   faults: NetworkFaults = noFaults // Change this only through `setFaults`, which also updates every thread.
   #clocks: ClockSettings = {}
-  readonly #seed: number
+  readonly seed: number
   #ordinalLast = 0
   #stopping = false
   #main!: Thread
@@ -82,7 +82,7 @@ export class Runtime implements ThreadDirectory {
     this.#ports = ports
     this.portMemory = new SharedArrayBuffer(ports.memoryBytes)
     this.#options = options
-    this.#seed = options.seed ?? Math.floor(Math.random() * 2 ** 32)
+    this.seed = options.seed ?? Math.floor(Math.random() * 2 ** 32)
     this.dataDir = options.dataDir ?? fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-'))
     this.#log = new LogFile(this.#logFile(mainThread))
     this.clock = new ClusterClock(this.#clockShared)
@@ -334,7 +334,7 @@ export class Runtime implements ThreadDirectory {
   #newThreadSetup(name: string): Pick<WorkerSetup, 'ordinal' | 'name' | 'journalRoot' | 'seed' | 'trace' | 'portMemory'> {
     const ordinal = ++this.#ordinalLast
     const trace = this.archive && { memory: this.archive.memoryFor(ordinal, name), beganMs: this.beganMs }
-    return { ordinal, name, journalRoot: path.join(this.dataDir, 'disks'), seed: this.#seed, trace, portMemory: this.portMemory }
+    return { ordinal, name, journalRoot: path.join(this.dataDir, 'disks'), seed: this.seed, trace, portMemory: this.portMemory }
   }
 
   #createThread(name: string, actor: string): ThreadHandle {

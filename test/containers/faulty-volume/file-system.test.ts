@@ -1,21 +1,14 @@
 // Tests a mounted faulty volume from the outside, with the host's shell tools.
 
-import { fileURLToPath } from 'node:url'
-import t, { type Test } from 'tap'
+import t from 'tap'
 import { checkFuse } from '../../../lib/containers/faulty-volume/node/index.js'
-import { runInUserNamespace } from '../../../lib/io/namespace/node/index.js'
 import { containerSkipReason } from '../../e2e/containers/host-requirements.js'
 import { skipUnlessLong } from '../../long.js'
 import { fuseSkipReason } from '../../root.js'
-import type { VolumeStep } from './fixture-steps.js'
+import { perform, totalLoss } from './mounted-volume.js'
 
 const skip = containerSkipReason() ?? fuseSkipReason() ?? false
-const fixture = fileURLToPath(new URL('fixture-steps.js', import.meta.url))
 const [mmap, msync, read, renameat2] = process.arch === 'arm64' ? [222, 227, 63, 276] : [9, 26, 0, 316]
-
-async function perform(t: Test, ...steps: VolumeStep[]): Promise<{ outputs: string[]; descriptors: number }> {
-  return JSON.parse(await runInUserNamespace([process.execPath, fixture, t.testdir(), JSON.stringify(steps)]))
-}
 
 /** Changes a file from `old` to `new` through a mapping that stays open. */
 const writeMapped = (file: string, isSynced: boolean, create = 'echo old >'): string => `${create}${file}; sync ${file}
@@ -48,10 +41,10 @@ t.test('a power loss keeps what Linux would keep, and loses the rest', { skip },
   const script = `echo new >syncfs; sync -f .; sleep 0.5
     for file in appended overwritten renamed truncated; do echo old >$file; sync $file; done
     for flag in oflag=sync oflag=dsync conv=fsync conv=fdatasync; do echo new | dd of=$flag $flag status=none; done
-    echo new | dd of=direct oflag=direct status=none
+    echo new | dd of=direct oflag=direct status=none; sync .
     ${writeMapped('msync', true)}; ${writeMapped('mapped', false)}
-    echo new >temporary; mv temporary renamed; echo new >created; echo new >>appended; echo new 1<>overwritten; echo new >truncated`
-  const { outputs } = await perform(t, script, { restart: 'power' }, 'grep -l new * | xargs; grep -l old * | xargs; wc -c created')
+    echo new >temporary; mv temporary renamed; echo new >created; sync .; echo new >>appended; echo new 1<>overwritten; echo new >truncated`
+  const { outputs } = await perform(t, script, totalLoss, 'grep -l new * | xargs; grep -l old * | xargs; wc -c created')
   t.strictSame(outputs[1].split('\n'), [
     'conv=fdatasync conv=fsync direct msync oflag=dsync oflag=sync renamed syncfs',
     'appended mapped overwritten truncated',
@@ -60,13 +53,36 @@ t.test('a power loss keeps what Linux would keep, and loses the rest', { skip },
   ])
 })
 
+t.test('a power loss undoes unsynced names and modes, and lists the files', { skip }, async t => {
+  const list = `find . -printf '%p %i %M %n %l\\n' | sort; grep -r . | sort`
+  const setup =
+    'mkdir -p tree/empty y; for f in tree/f state mode x log; do echo $f >$f; sync $f; done; ln tree/f hard; ln -s x link; sync .'
+  const script = `rm -r tree link; echo new >next; mv next state; chmod 600 mode; mkdir new; ln hard new/f; echo more >>log
+    perl -e '($a, $b) = qw(x y); syscall(${renameat2}, -100, $a, -100, $b, 2)'; stat -c %h hard; ls -A | xargs; mkdir .kabuki-trash`
+  const { outputs, reports } = await perform(t, `${setup}; ${list}`, script, totalLoss, list)
+  t.match(outputs[1], /^2\nhard log mode new state x y\n.*not permitted/)
+  t.equal(outputs[2], outputs[0])
+  t.equal(
+    reports[0].files.map(({ path, change }) => `${path} ${change}`).join(', '),
+    'link restored, log lost, mode permissions, new removed, new/f removed, state reverted, tree restored, tree/empty restored, tree/f restored, x reverted, y reverted'
+  )
+})
+
+t.test('the seed decides how writes are torn', { skip }, async t => {
+  const script = 'for f in $(seq 10); do : >$f; done; sync .; for f in *; do head -c 64K /dev/urandom >>$f; done'
+  const { outputs } = await perform(t, ...[1, 1, 2].flatMap(seed => [script, { restart: 'power', seed } as const, 'stat -c %s *']))
+  t.ok(outputs[1].split('\n').some(size => Number(size) > 0 && Number(size) < 65_536))
+  t.equal(outputs[3], outputs[1])
+  t.not(outputs[5], outputs[1])
+})
+
 t.test('killing the node loses nothing, not even mapped pages', { skip }, async t => {
   const { outputs } = await perform(t, `${writeMapped('mapped', false)}; echo new >file`, { restart: 'kill' }, 'cat *')
   t.equal(outputs[1], 'new\nnew\n')
 })
 
 t.test('unsynced writes and mapped pages are written back after 30 s', { skip: skip || skipUnlessLong, timeout: 120_000 }, async t => {
-  const { outputs } = await perform(t, `${writeMapped('mapped', false)}; echo new >file; sleep 36`, { restart: 'power' }, 'cat *')
+  const { outputs } = await perform(t, `${writeMapped('mapped', false)}; echo new >file; sleep 36`, totalLoss, 'cat *')
   t.equal(outputs[1], 'new\nnew\n')
 })
 
@@ -103,7 +119,7 @@ t.test('a slow sync holds up neither other files nor the end of the node', { ski
 })
 
 t.test('a rollback does not follow a symlink that has replaced a directory', { skip }, async t => {
-  const script = 'echo outside >"$PLAIN/f"; mkdir d; echo new >d/f; mv d moved; ln -s "$PLAIN" d; seq 300 | xargs touch'
-  const { outputs } = await perform(t, script, { restart: 'power' }, 'cat "$PLAIN/f" moved/f')
+  const script = 'echo outside >"$PLAIN/f"; mkdir d; echo new >d/f; mv d moved; ln -s "$PLAIN" d; seq 300 | xargs touch; sync .'
+  const { outputs } = await perform(t, script, totalLoss, 'cat "$PLAIN/f" moved/f')
   t.equal(outputs[1], 'outside\n')
 })

@@ -7,7 +7,7 @@ import { NodeNamespaces } from '../../../lib/containers/runc/node/index.js'
 import type { DiskCondition } from '../../../lib/runtime/actor/index.js'
 
 /** A string is a script that runs in the volume, where `$PLAIN` is an ordinary directory. */
-export type VolumeStep = string | { readonly restart: 'power' | 'kill' } | DiskCondition
+export type VolumeStep = string | { readonly restart: 'power'; readonly seed: number } | { readonly restart: 'kill' } | DiskCondition
 
 const [folder, steps] = [process.argv[2], JSON.parse(process.argv[3]) as VolumeStep[]]
 const [directory, mountPoint, plain] = ['files', 'mount', 'plain'].map(name => `${folder}/${name}`)
@@ -28,14 +28,15 @@ async function start() {
 
 let running = await start()
 const outputs: string[] = []
+const reports: unknown[] = []
 for (const step of steps) {
   if (typeof step === 'string')
     outputs.push(await running.node.script(`set +e; exec 2>&1; PLAIN='${plain}'; cd '${mountPoint}'\n${step}\n:`))
   else if ('restart' in step) {
-    if (step.restart === 'power') await running.control.cutPower()
+    if (step.restart === 'power') reports.push(await running.control.cutPower(step.seed))
     await running.stop()
     running = await start()
   } else await running.control.setCondition(step)
 }
-console.log(JSON.stringify({ outputs, descriptors: running.countDescriptors() }))
+console.log(JSON.stringify({ outputs, reports, descriptors: running.countDescriptors() }))
 await running.stop()

@@ -4,13 +4,13 @@ import * as net from 'node:net'
 import { createInterface } from 'node:readline'
 import { isDeepStrictEqual } from 'node:util'
 import type { DiskCondition } from '../../../runtime/actor/index.js'
-import type { LostData, VolumeCommand } from '../index.js'
+import type { VolumeChanges, VolumeCommand } from '../index.js'
 
 const replyTimeoutMs = 30_000
 
 export class VolumeControl {
   readonly #socket: net.Socket
-  readonly #pending: ((reply: LostData | undefined) => void)[] = []
+  readonly #pending: ((reply: VolumeChanges | undefined) => void)[] = []
   #latest: { readonly condition: DiskCondition; readonly applied?: Promise<unknown> } = { condition: {} }
 
   /** `onClose` is called when the server has exited. */
@@ -32,12 +32,12 @@ export class VolumeControl {
     await this.#latest.applied
   }
 
-  cutPower(): Promise<LostData | undefined> {
-    return this.#send({ type: 'cutPower' })
+  cutPower(seed: number): Promise<VolumeChanges | undefined> {
+    return this.#send({ type: 'cutPower', seed })
   }
 
   /** Resolves once the command has taken effect, or to undefined if the server has exited or does not reply. */
-  #send(command: VolumeCommand): Promise<LostData | undefined> {
+  #send(command: VolumeCommand): Promise<VolumeChanges | undefined> {
     if (this.#socket.destroyed) return Promise.resolve(undefined)
     this.#socket.write(`${JSON.stringify(command)}\n`)
     return new Promise(resolve => {

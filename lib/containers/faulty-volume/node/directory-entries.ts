@@ -2,9 +2,10 @@
 // the names exist.
 
 import * as fs from 'node:fs'
-import type { UnsyncedData, VolumeSpace } from '../index.js'
+import type { VolumeSpace } from '../index.js'
 import { entryReply, type FuseReply, failWith, noEntryReply } from './fuse-messages.js'
 import type { Entry, Inode, InodeTable } from './inode-table.js'
+import type { MetadataChange, MetadataChanges, Move, VolumeJournal } from './metadata-changes.js'
 import { exchange, mknod } from './missing-system-calls.js'
 
 const { S_IFMT, S_IFDIR, S_IFLNK } = fs.constants
@@ -14,12 +15,14 @@ const [renameNoReplace, renameExchange] = [1, 2]
 export class DirectoryEntries {
   readonly #inodes: InodeTable
   readonly #space: VolumeSpace
-  readonly #unsynced: UnsyncedData<Inode>
+  readonly #journal: VolumeJournal
+  readonly #metadata: MetadataChanges
 
-  constructor(inodes: InodeTable, space: VolumeSpace, unsynced: UnsyncedData<Inode>) {
+  constructor(inodes: InodeTable, space: VolumeSpace, journal: VolumeJournal, metadata: MetadataChanges) {
     this.#inodes = inodes
     this.#space = space
-    this.#unsynced = unsynced
+    this.#journal = journal
+    this.#metadata = metadata
   }
 
   lookUp(entry: Entry): FuseReply {
@@ -29,17 +32,20 @@ export class DirectoryEntries {
 
   /** `mode` includes the type of the file. As on ext4, an empty file can be created without free blocks. */
   create(entry: Entry, { uid, gid }: { readonly uid: number; readonly gid: number }, mode: number, linkTarget = ''): FuseReply {
+    if (this.#space.freeFiles === 0) this.#journal.commit() // This frees the inodes of deleted files.
     const [path, type] = [this.#inodes.entryPath(entry), mode & S_IFMT]
     if (this.#space.freeFiles === 0 || (type === S_IFDIR && this.#space.freePages === 0)) failWith('ENOSPC')
     this.#checkRoomForName()
     if (type === S_IFDIR) fs.mkdirSync(path, 0o700)
     else if (type === S_IFLNK) fs.symlinkSync(Buffer.from(linkTarget, 'latin1'), path)
     else mknod(this.#inodes.descriptorOf(entry.parent), path, type)
-    const inherited = Number(this.#commit(entry).mode) & setgid
-    fs.lchownSync(path, uid, inherited ? -1 : gid)
+    const inherited = Number(this.#inodes.stat(entry.parent).mode) & setgid
     const inode = this.#inodes.reference(entry, fs.lstatSync(path, { bigint: true }))
     this.#space.usedFiles++
     this.#space.usedBytes += inode.allocatedBytes
+    this.#record({ type: 'move', moves: [{ inode, to: entry }] })
+    this.#journal.touch(inode, true)
+    fs.lchownSync(path, uid, inherited ? -1 : gid)
     if (type !== S_IFLNK) fs.chmodSync(this.#inodes.pathOf(inode), (mode & 0o7777) | (type === S_IFDIR ? inherited : 0))
     return entryReply(inode.id, this.#inodes.stat(inode))
   }
@@ -47,40 +53,35 @@ export class DirectoryEntries {
   link(inode: Inode, entry: Entry): FuseReply {
     this.#checkRoomForName()
     fs.linkSync(this.#inodes.namedPathOf(inode), this.#inodes.entryPath(entry))
-    this.#commit(entry)
+    this.#record({ type: 'move', moves: [{ inode, to: entry }] })
     return this.lookUp(entry)
   }
 
   remove(entry: Entry): void {
-    const inode = this.#open(entry) ?? failWith('ENOENT')
-    if (inode.type === S_IFDIR) fs.rmdirSync(this.#inodes.entryPath(entry))
-    else fs.unlinkSync(this.#inodes.entryPath(entry))
-    this.#inodes.removeEntry(inode, entry)
-    this.#commit(entry)
+    this.#record({ type: 'move', moves: [this.#metadata.moveToTrash(this.#inodes.find(entry) ?? failWith('ENOENT'), entry)] })
   }
 
   rename(from: Entry, to: Entry, flags: number): void {
     if (flags & ~(renameNoReplace | renameExchange)) failWith('EINVAL')
     const inodes = this.#inodes
-    const [moved, replaced] = [inodes.find(from) ?? failWith('ENOENT'), this.#open(to)]
-    if (flags & renameExchange) exchange(inodes.descriptorOf(from.parent), inodes.entryPath(from), inodes.entryPath(to))
-    else fs.renameSync(inodes.entryPath(from), inodes.entryPath(to))
-    inodes.addEntry(moved, to)
-    inodes.removeEntry(moved, from)
-    if (replaced !== undefined) {
-      if (flags & renameExchange) inodes.addEntry(replaced, from)
-      inodes.removeEntry(replaced, to)
-      this.#unsynced.writeBack(moved) // ext4 flushes a file that replaces another (`auto_da_alloc`).
+    const [inode, replaced] = [inodes.find(from) ?? failWith('ENOENT'), inodes.find(to)]
+    if (flags & renameExchange) return this.#exchange({ inode, from, to }, { inode: replaced ?? failWith('ENOENT'), from: to, to: from })
+    const rename = (): void => fs.renameSync(inodes.entryPath(from), inodes.entryPath(to))
+    const moves: Move[] = [{ inode, from, to }]
+    if (replaced === undefined) rename()
+    else {
+      moves.push(this.#metadata.moveToTrash(replaced, to, rename))
+      this.#journal.allocateBlocks(inode)
     }
-    this.#commit(from)
-    this.#commit(to)
+    inodes.moveEntry(inode, from, to)
+    this.#record({ type: 'move', moves })
   }
 
-  /** Opens an inode that is about to lose a name, because a container may go on using it. */
-  #open(entry: Entry): Inode | undefined {
-    const inode = this.#inodes.find(entry)
-    if (inode !== undefined) this.#inodes.descriptorOf(inode)
-    return inode
+  #exchange(first: Required<Move>, second: Required<Move>): void {
+    const inodes = this.#inodes
+    exchange(inodes.descriptorOf(first.from.parent), inodes.entryPath(first.from), inodes.entryPath(first.to))
+    for (const { inode, from, to } of [first, second]) inodes.moveEntry(inode, from, to)
+    this.#record({ type: 'exchange', moves: [first, second] })
   }
 
   /** Whether a name needs a new block is known only afterwards, so the volume can exceed its size by that block. */
@@ -88,9 +89,9 @@ export class DirectoryEntries {
     if (this.#space.usedBytes > this.#space.capacityBytes) failWith('ENOSPC')
   }
 
-  /** A name is durable at once, and so is everything before it in the journal. Returns the directory's attributes. */
-  #commit({ parent }: Entry): fs.BigIntStats {
-    this.#unsynced.commitJournal()
-    return this.#inodes.stat(parent)
+  #record(change: Exclude<MetadataChange, { readonly type: 'access' }>): void {
+    const { inode, to, from = to } = change.moves[0] as Move
+    this.#journal.add(change, [inode, from.parent, to.parent, ...change.moves.slice(1).map(other => other.inode)])
+    if (to.parent !== this.#inodes.trash) this.#inodes.stat(to.parent) // The directory may have grown.
   }
 }

@@ -3,18 +3,25 @@
 
 import * as fs from 'node:fs'
 import type { DiskCondition } from '../../../runtime/actor/index.js'
-import type { LostData, VolumeServerOptions, VolumeSpace } from '../index.js'
+import { seededRandom } from '../../../runtime/std/index.js'
+import { listChanges, type VolumeChanges, type VolumeServerOptions, type VolumeSpace } from '../index.js'
 import { FileSystem, isMappedWrite } from './file-system.js'
 import type { FuseConnection } from './fuse-connection.js'
 import { type ErrorCode, type FuseReply, type FuseRequest, initReply, opcodes } from './fuse-messages.js'
+import { losePower } from './power-loss.js'
 import { hiddenFileId, SyncDetector } from './sync-detector.js'
 
-const changingOpcodes: readonly number[] = [opcodes.write, opcodes.setattr, opcodes.fallocate]
+const changingOpcodes: readonly number[] = [
+  ...[opcodes.write, opcodes.setattr, opcodes.fallocate, opcodes.create, opcodes.mknod, opcodes.mkdir],
+  ...[opcodes.symlink, opcodes.link, opcodes.unlink, opcodes.rmdir, opcodes.rename, opcodes.rename2]
+]
+/** How often an idle volume saves what is due, and so empties its trash. */
+const tickMs = 1_000
 
 const codeOf = (error: unknown): ErrorCode => (error as { readonly code?: ErrorCode }).code ?? 'EIO'
 
 export class FaultyDisk {
-  readonly syncDetector = new SyncDetector(() => this.#files.contents.unsynced.syncAll(performance.now()))
+  readonly syncDetector = new SyncDetector(() => this.#files.journal.syncAll())
   readonly #connection: FuseConnection
   readonly #space: VolumeSpace
   readonly #files: FileSystem
@@ -29,6 +36,7 @@ export class FaultyDisk {
     this.#space = space
     this.#files = new FileSystem(directory, space)
     this.#syncsToHost = syncsToHost
+    setInterval(() => this.#hasPower && this.#files.advance(), tickMs)
   }
 
   get mayHaveMappedWrites(): boolean {
@@ -42,9 +50,11 @@ export class FaultyDisk {
   }
 
   /** Every later request fails, so that the containers save nothing more as they die. */
-  cutPower(): LostData {
+  cutPower(seed: number): VolumeChanges {
+    if (!this.#hasPower) return listChanges([])
     this.#hasPower = false
-    return this.#files.contents.loseUnsynced()
+    this.#files.advance()
+    return losePower(this.#files, seededRandom(seed))
   }
 
   handle(request: FuseRequest): void {
@@ -70,7 +80,7 @@ export class FaultyDisk {
     const hidden = this.syncDetector.handle(request)
     if (hidden !== undefined) return this.#reply(request, hidden)
     const reply = this.#files.handle(request)
-    const mayBeUnsynced = changingOpcodes.includes(request.opcode) && !isMappedWrite(request) && !this.#files.contents.unsynced.isEmpty
+    const mayBeUnsynced = changingOpcodes.includes(request.opcode) && !isMappedWrite(request) && !this.#files.journal.isEmpty
     if (mayBeUnsynced) this.syncDetector.whenArmed(() => this.#reply(request, reply))
     else this.#reply(request, reply)
   }
@@ -89,10 +99,10 @@ export class FaultyDisk {
 
   #sync(request: FuseRequest, isDataOnly: boolean): void {
     if (Math.random() < (this.#condition.failShare ?? 0)) return this.#reply(request, 'EIO')
-    const { inodes, contents } = this.#files
+    const { inodes, journal } = this.#files
     const inode = inodes.get(request.nodeId)
-    contents.unsynced.writeBack(inode)
-    contents.unsynced.commitJournal()
+    if (request.opcode === opcodes.fsyncdir) journal.commit()
+    else journal.sync(inode, isDataOnly)
     if (!this.#syncsToHost) return this.#reply(request, [])
     // The table may close its own descriptor while the sync runs.
     const descriptor = fs.openSync(inodes.pathOf(inode), 'r')
@@ -104,7 +114,7 @@ export class FaultyDisk {
   }
 
   #forget(id: number, count: number): void {
-    if (id !== hiddenFileId) this.#files.inodes.dereference(this.#files.inodes.get(id), count)
+    if (this.#hasPower && id !== hiddenFileId) this.#files.inodes.dereference(this.#files.inodes.get(id), count)
   }
 
   #attempt(request: FuseRequest, action: () => void): void {

@@ -4,7 +4,7 @@
 // reports that it is not supported, as for extended attributes and O_TMPFILE.
 
 import * as fs from 'node:fs'
-import type { VolumeSpace } from '../index.js'
+import { Journal, type VolumeSpace } from '../index.js'
 import { DirectoryEntries } from './directory-entries.js'
 import { DirectoryListing } from './directory-listing.js'
 import { FileContents } from './file-contents.js'
@@ -19,6 +19,7 @@ import {
   writeReply
 } from './fuse-messages.js'
 import { type Entry, type Inode, InodeTable } from './inode-table.js'
+import { MetadataChanges, type VolumeJournal } from './metadata-changes.js'
 
 const { S_IFDIR, S_IFLNK, O_DIRECT, O_RDWR } = fs.constants
 const changes = { mode: 1, uid: 2, gid: 4, size: 8, atime: 16, mtime: 32 } as const
@@ -29,6 +30,8 @@ export const isMappedWrite = (request: FuseRequest): boolean => request.opcode =
 export class FileSystem {
   readonly inodes: InodeTable
   readonly contents: FileContents
+  readonly metadata: MetadataChanges
+  readonly journal: VolumeJournal
   readonly #space: VolumeSpace
   readonly #entries: DirectoryEntries
   readonly #listings = new Map<number, DirectoryListing>()
@@ -38,15 +41,29 @@ export class FileSystem {
 
   constructor(directory: string, space: VolumeSpace) {
     this.#space = space
-    // Linux writes an inode back before it evicts it.
-    this.inodes = new InodeTable(directory, space, inode => this.contents.unsynced.writeBack(inode))
-    this.contents = new FileContents(this.inodes, space)
-    this.#entries = new DirectoryEntries(this.inodes, space, this.contents.unsynced)
+    this.inodes = new InodeTable(directory, space, (inode, isDeleted) => this.journal.evict(inode, isDeleted))
+    this.metadata = new MetadataChanges(this.inodes)
+    this.journal = new Journal({
+      readPage: (inode, offset) => this.contents.readPage(inode, offset),
+      retain: inode => inode.references++,
+      release: inode => this.inodes.dereference(inode, 1),
+      onCommitted: change => this.metadata.commit(change)
+    })
+    this.contents = new FileContents(this.inodes, space, this.journal)
+    this.#entries = new DirectoryEntries(this.inodes, space, this.journal, this.metadata)
+  }
+
+  /** Saves what is due. ext4 also commits when it needs the blocks of deleted files, which bounds the trash. */
+  advance(): void {
+    const { trashBytes } = this.metadata
+    if (trashBytes > 0 && this.#space.usedBytes + trashBytes > this.#space.capacityBytes) this.journal.commit()
+    this.journal.advanceTo(performance.now())
+    this.inodes.closeUnused()
   }
 
   /** Throws an error with a `code` if the request fails. */
   handle(request: FuseRequest): FuseReply {
-    this.inodes.closeUnused()
+    this.advance()
     const inode = this.inodes.get(request.nodeId)
     return this.#handleFile(request, inode) ?? this.#handleName(request, inode) ?? this.#handleListing(request, inode) ?? failWith('ENOSYS')
   }
@@ -144,6 +161,8 @@ export class FileSystem {
         ? [this.inodes.namedPathOf(inode), fs.lchownSync, fs.lutimesSync]
         : [this.inodes.pathOf(inode), fs.chownSync, fs.utimesSync]
     if (has('size')) this.contents.truncate(inode, request.int64(16))
+    this.journal.touch(inode)
+    if (has('uid') || has('gid') || has('mode')) this.journal.add({ type: 'access', inode, before: this.inodes.stat(inode) }, [inode])
     if (has('uid') || has('gid')) chown(path, has('uid') ? request.int32(76) : -1, has('gid') ? request.int32(80) : -1)
     if (has('mode')) fs.chmodSync(this.inodes.pathOf(inode), request.int32(68) & 0o7777)
     if (!has('atime') && !has('mtime')) return

@@ -10,6 +10,8 @@ import { failWith, rootId } from './fuse-messages.js'
 const O_PATH = 0o10000000
 const descriptorsMax = 256
 const blockBytes = 512
+/** This directory in the volume's root holds deleted files until their deletion is durable. Containers never see it. */
+export const trashName = '.kabuki-trash'
 
 export interface Entry {
   readonly parent: Inode
@@ -22,7 +24,7 @@ export interface Inode {
   readonly type: number
   /** The names that the kernel has looked up. A file with hard links may have more. */
   entries: readonly Entry[]
-  /** The kernel's references, plus one for each entry of which this is the parent. */
+  /** The kernel's references, plus one for each entry of which this is the parent, and for each record in the journal. */
   references: number
   openCount: number
   size: number
@@ -30,23 +32,29 @@ export interface Inode {
   descriptor?: number | undefined
 }
 
+const isTrash = ({ parent, name }: Entry): boolean => parent.id === rootId && name === trashName
 const isSameEntry = (a: Entry, b: Entry): boolean => a.parent === b.parent && a.name === b.name
 
 export class InodeTable {
+  readonly trash: Inode
   readonly #space: VolumeSpace
-  readonly #onEvicted: (inode: Inode) => void
+  readonly #onEvicted: (inode: Inode, isDeleted: boolean) => void
   readonly #byId = new Map<number, Inode>()
   readonly #byHostNumber = new Map<bigint, Inode>()
   /** The inodes whose descriptors can be closed and opened again, least recently used first. */
   readonly #closable = new Set<Inode>()
   #nextId = rootId
 
-  constructor(directory: string, space: VolumeSpace, onEvicted: (inode: Inode) => void) {
+  constructor(directory: string, space: VolumeSpace, onEvicted: (inode: Inode, isDeleted: boolean) => void) {
     this.#space = space
     this.#onEvicted = onEvicted
     const root = this.#add(fs.statSync(directory, { bigint: true }))
     root.descriptor = fs.openSync(directory, 'r')
     root.references = Number.POSITIVE_INFINITY
+    fs.mkdirSync(`${directory}/${trashName}`, 0o700)
+    this.trash = this.#add(fs.lstatSync(`${directory}/${trashName}`, { bigint: true }))
+    this.trash.descriptor = fs.openSync(`${directory}/${trashName}`, 'r')
+    this.trash.references = Number.POSITIVE_INFINITY
   }
 
   get(id: number): Inode {
@@ -63,7 +71,7 @@ export class InodeTable {
   reference(entry: Entry, stats: fs.BigIntStats): Inode {
     const inode = this.#byHostNumber.get(stats.ino) ?? this.#add(stats)
     inode.references++
-    this.addEntry(inode, entry)
+    this.#addEntry(inode, entry)
     return inode
   }
 
@@ -71,23 +79,29 @@ export class InodeTable {
     first.references -= count
     const unused = first.references > 0 ? [] : [first]
     for (const inode of unused) {
-      if (this.isDeleted(inode)) {
+      const isDeleted = this.isDeleted(inode)
+      if (isDeleted) {
         this.#space.usedBytes -= inode.allocatedBytes
         this.#space.usedFiles--
       }
       this.#close(inode)
       this.#byId.delete(inode.id)
       this.#byHostNumber.delete(inode.hostNumber)
-      this.#onEvicted(inode)
+      this.#onEvicted(inode, isDeleted)
       for (const { parent } of inode.entries) if (--parent.references === 0) unused.push(parent)
     }
   }
 
   isDeleted(inode: Inode): boolean {
-    return inode.entries.length === 0 && this.stat(inode).nlink === 0n
+    return inode.entries.every(({ parent }) => parent === this.trash) && this.stat(inode).nlink === 0n
   }
 
-  addEntry(inode: Inode, entry: Entry): void {
+  moveEntry(inode: Inode, from: Entry, to: Entry): void {
+    this.#addEntry(inode, to)
+    this.removeEntry(inode, from)
+  }
+
+  #addEntry(inode: Inode, entry: Entry): void {
     if (inode.entries.some(other => isSameEntry(other, entry))) return
     inode.entries = [...inode.entries, entry]
     entry.parent.references++
@@ -105,7 +119,7 @@ export class InodeTable {
 
   /** Reads an inode's attributes, and accounts for any change of its size. */
   stat(inode: Inode): fs.BigIntStats {
-    const stats = fs.fstatSync(this.descriptorOf(inode), { bigint: true })
+    const stats = this.#withoutTrash(fs.fstatSync(this.descriptorOf(inode), { bigint: true }), inode)
     // A deleted file's space is free once it is closed. The kernel may forget the inode only after later writes.
     const allocatedBytes = stats.nlink === 0n && inode.openCount === 0 ? 0 : Number(stats.blocks) * blockBytes
     this.#space.usedBytes += allocatedBytes - inode.allocatedBytes
@@ -115,12 +129,34 @@ export class InodeTable {
   }
 
   statEntry(entry: Entry): fs.BigIntStats | undefined {
-    return fs.lstatSync(this.entryPath(entry), { bigint: true, throwIfNoEntry: false })
+    const stats = isTrash(entry) ? undefined : fs.lstatSync(this.entryPath(entry), { bigint: true, throwIfNoEntry: false })
+    return stats && this.#withoutTrash(stats, this.#byHostNumber.get(stats.ino))
+  }
+
+  /** Corrects the number of links. */
+  #withoutTrash(stats: fs.BigIntStats, inode: Inode | undefined): fs.BigIntStats {
+    if (inode?.id === rootId && stats.nlink > 2n) stats.nlink--
+    for (const { parent } of inode?.entries ?? []) if (parent === this.trash) stats.nlink = stats.isDirectory() ? 0n : stats.nlink - 1n
+    return stats
+  }
+
+  /** Returns the known paths of an inode from the root of the volume, for use in messages. */
+  volumePathsOf(inode: Inode): string[] {
+    if (inode.id === rootId) return ['.']
+    return inode.entries.flatMap(entry => {
+      const names: string[] = []
+      for (let at: Entry | undefined = entry; at !== undefined; at = at.parent.entries[0]) {
+        if (at.parent === this.trash) return []
+        names.push(at.name)
+      }
+      return [Buffer.from(names.reverse().join('/'), 'latin1').toString()]
+    })
   }
 
   /** Use the result only with calls that do not follow a final symlink. */
   entryPath({ parent, name }: Entry): Buffer {
     if (name === '..' || name.includes('/')) failWith('EINVAL')
+    if (isTrash({ parent, name })) failWith('EPERM')
     return Buffer.from(`${this.pathOf(parent)}/${name}`, 'latin1')
   }
 

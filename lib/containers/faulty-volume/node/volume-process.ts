@@ -6,23 +6,42 @@
 import { execFile } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
+import { rmSync } from 'node:fs'
 import * as net from 'node:net'
 import { createInterface } from 'node:readline'
 import { measureUsage } from '../../directories/index.js'
-import { type LostData, type VolumeCommand, type VolumeServerInfo, type VolumeServerOptions, VolumeSpace, writebackMs } from '../index.js'
+import {
+  listChanges,
+  type VolumeChanges,
+  type VolumeCommand,
+  type VolumeServerInfo,
+  type VolumeServerOptions,
+  VolumeSpace,
+  writebackMs
+} from '../index.js'
 import { FaultyDisk } from './faulty-disk.js'
 import { FuseConnection } from './fuse-connection.js'
+import { trashName } from './inode-table.js'
 
 async function serve(options: VolumeServerOptions): Promise<VolumeServerInfo> {
+  const removeTrash = (): void => rmSync(`${options.directory}/${trashName}`, { recursive: true, force: true })
+  removeTrash()
   const space = new VolumeSpace(options.capacityBytes, await measureUsage(options.directory))
   const connection = new FuseConnection(options)
   const disk = new FaultyDisk(connection, space, options)
   const control = net.createServer(client => {
     const lines = createInterface({ input: client.on('error', () => undefined) }).on('error', () => undefined)
-    lines.on('line', line => client.write(`${JSON.stringify(perform(disk, JSON.parse(line)))}\n`))
+    let previous: Promise<unknown> = Promise.resolve()
+    lines.on('line', line => {
+      previous = previous
+        .then(() => perform(disk, JSON.parse(line)))
+        .catch((error: Error) => ({ ...listChanges([]), error: error.message }))
+        .then(reply => client.write(`${JSON.stringify(reply)}\n`))
+    })
   })
   const exit = (): void => {
     control.close()
+    removeTrash()
     process.exit()
   }
   connection.listen(request => disk.handle(request), exit)
@@ -39,10 +58,10 @@ async function serve(options: VolumeServerOptions): Promise<VolumeServerInfo> {
   return { socket, detectsSync }
 }
 
-function perform(disk: FaultyDisk, command: VolumeCommand): LostData {
-  if (command.type === 'cutPower') return disk.cutPower()
+function perform(disk: FaultyDisk, command: VolumeCommand): VolumeChanges {
+  if (command.type === 'cutPower') return disk.cutPower(command.seed)
   disk.setCondition(command.condition)
-  return { files: 0, bytes: 0 }
+  return listChanges([])
 }
 
 serve(JSON.parse(process.argv[2] as string)).then(

@@ -3,7 +3,7 @@
 import * as fs from 'node:fs'
 import type { FaultyClaim } from '../../../kubernetes/kubelet/index.js'
 import { needsSync } from '../../../runtime/platform/index.js'
-import type { MountedFaultyVolume } from '../../faulty-volume/index.js'
+import type { MountedFaultyVolume, VolumeMountPath } from '../../faulty-volume/index.js'
 import { startVolumeServer, type VolumeServer } from '../../faulty-volume/node/index.js'
 import type { NodeMountNamespace } from './mount-and-unmount-safely.js'
 
@@ -14,7 +14,7 @@ interface FaultyMount {
   readonly claim: string
   readonly mountPoint: string
   readonly server: Promise<VolumeServer>
-  readonly podsByUid: Map<string, FaultyClaim['pod']>
+  readonly podsByUid: Map<string, { readonly pod: FaultyClaim['pod']; readonly paths: readonly VolumeMountPath[] }>
 }
 
 /** Each volume has a process of its own. */
@@ -35,9 +35,10 @@ export class FaultyMounts {
   }
 
   /** Returns the path in the node at which the files of `directory` are served. */
-  async mount(directory: string, claim: FaultyClaim): Promise<string> {
+  async mount(directory: string, claim: FaultyClaim, { path, subPath }: VolumeMountPath): Promise<string> {
     const mount = this.#byDirectory.get(directory) ?? this.#start(directory, claim)
-    mount.podsByUid.set(claim.pod.uid, claim.pod)
+    const others = mount.podsByUid.get(claim.pod.uid)?.paths.filter(other => other.path !== path || other.subPath !== subPath) ?? []
+    mount.podsByUid.set(claim.pod.uid, { pod: claim.pod, paths: [...others, { path, subPath }] })
     await this.#report(mount)
     return mount.mountPoint
   }
@@ -75,6 +76,9 @@ export class FaultyMounts {
   }
 
   async #report({ claim, server, podsByUid }: FaultyMount): Promise<void> {
-    await this.#onChange({ ...(await server).info, claim, pods: [...podsByUid.values()] })
+    const { info } = await server
+    const users = [...podsByUid.values()]
+    const mounts = users.flatMap(({ pod, paths }) => paths.map(path => ({ ...path, pod: pod.name })))
+    await this.#onChange({ ...info, claim, mounts, pods: users.map(({ pod }) => pod) })
   }
 }

@@ -151,7 +151,7 @@ export class NodeVolumes {
     const disk = await this.#prepareWritable(pod, volume, mount)
     const volumeRoot = await (volume.faulty === undefined
       ? this.#withHostMounts(disk, volume)
-      : this.#faultyMounts.mount(disk, volume.faulty))
+      : this.#faultyMounts.mount(disk, volume.faulty, { path: mount.path, subPath: mount.subPath ?? '' }))
     if (volume.at === undefined && subPath === '') return volumeRoot
     return this.#bindVerified(volumeRoot, resolveSubPath(this.#node.toHostPath(volumeRoot), volume, subPath), privatePath)
   }
