@@ -10,8 +10,8 @@ const filesMax = 1 << 20
 interface FileExtent {
   readonly size: number
   readonly allocatedBytes: number
-  /** Whether the page at this offset reads as zeros. In a sparse file, such a page is taken for a hole. */
-  isZero(offset: number): boolean
+  /** Whether the page at this offset has no block. It is asked only for a sparse file. */
+  isHole(offset: number): boolean
 }
 
 export class VolumeSpace {
@@ -46,14 +46,14 @@ export class VolumeSpace {
   }
 
   /** Returns how many bytes at the start of a range can be written or allocated. */
-  fittingBytes({ size, allocatedBytes, isZero }: FileExtent, offset: number, length: number, freePages = this.freePages): number {
+  fittingBytes({ size, allocatedBytes, isHole }: FileExtent, offset: number, length: number, freePages = this.freePages): number {
     const [start, end] = [offset - (offset % pageBytes), offset + length]
     let free = freePages
     if (end - start <= free * pageBytes) return length
     const isSparse = allocatedBytes < size
     for (let at = start; at < end; at += pageBytes) {
-      const isHole = isSparse ? at >= size || isZero(at) : at >= allocatedBytes
-      if (isHole && --free < 0) return Math.max(0, at - offset)
+      const needsBlock = isSparse ? at >= size || isHole(at) : at >= allocatedBytes
+      if (needsBlock && --free < 0) return Math.max(0, at - offset)
     }
     return length
   }

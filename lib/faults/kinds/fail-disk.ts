@@ -15,7 +15,7 @@ export const failDisk: FaultKind<'fail-disk', { readonly share: number }> = {
   rejection: diskOrVolumeRejection,
   warnings: (resolved, topology) => [
     ...missingVolumeWarnings(resolved, topology),
-    ...(resolved.hit.pods.length > 0 ? ['unlike on ext4, retrying a failed sync saves all of its data'] : [])
+    ...(resolved.hit.pods.length > 0 ? ['unlike on ext4, retrying a failed sync saves all of its data, and sync and syncfs succeed'] : [])
   ],
   addConditions: (conditions, resolved) => addDiskConditions(conditions, resolved, { failShare: resolved.fault.share }),
   resultMessage: resolved =>

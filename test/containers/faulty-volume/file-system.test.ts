@@ -41,7 +41,7 @@ t.test('a power loss keeps what Linux would keep, and loses the rest', { skip },
   const script = `echo new >syncfs; sync -f .; sleep 0.5
     for file in appended overwritten renamed truncated; do echo old >$file; sync $file; done
     for flag in oflag=sync oflag=dsync conv=fsync conv=fdatasync; do echo new | dd of=$flag $flag status=none; done
-    echo new | dd of=direct oflag=direct status=none; sync .
+    echo new | dd of=direct oflag=direct conv=sync status=none; sync .
     ${writeMapped('msync', true)}; ${writeMapped('mapped', false)}
     echo new >temporary; mv temporary renamed; echo new >created; sync .; echo new >>appended; echo new 1<>overwritten; echo new >truncated`
   const { outputs } = await perform(t, script, totalLoss, 'grep -l new * | xargs; grep -l old * | xargs; wc -c created')
@@ -68,7 +68,7 @@ t.test('a power loss undoes unsynced names and modes, and lists the files', { sk
   )
 })
 
-t.test('the seed decides how writes are torn', { skip }, async t => {
+t.test('the seed decides how writes are torn', { skip: skip || skipUnlessLong }, async t => {
   const script = 'for f in $(seq 10); do : >$f; done; sync .; for f in *; do head -c 64K /dev/urandom >>$f; done'
   const { outputs } = await perform(t, ...[1, 1, 2].flatMap(seed => [script, { restart: 'power', seed } as const, 'stat -c %s *']))
   t.ok(outputs[1].split('\n').some(size => Number(size) > 0 && Number(size) < 65_536))
@@ -98,6 +98,24 @@ t.test('a volume holds its size, and faults take its space and fail its syncs', 
     'echo x >>more; sync big'
   )
   t.match(outputs, [/No space.*\n8\tbig/, /^2048 0\n.*No space.*\nfits/, /^overwritten\n.*No space.*\n.*Input\/output error/, /^$/])
+})
+
+t.test('opening and closing a file does not save its mapped pages', { skip }, async t => {
+  const { outputs } = await perform(t, `${writeMapped('mapped', false)}; cat mapped`, totalLoss, 'cat mapped')
+  t.strictSame(outputs, ['new\n', 'old\n'])
+})
+
+t.test('a full volume takes writes to the reserved blocks of a sparse file, but not to its holes', { skip }, async t => {
+  const write = 'for at in 3 300 300; do echo x | dd of=f bs=4K seek=$at conv=notrunc status=none && echo fits; done; du -k f'
+  const { outputs } = await perform(t, 'truncate -s 8M f; fallocate -l 1M f', { restart: 'kill' }, { isFull: true }, write)
+  t.match(outputs[1], /^fits\n(.*No space.*\n){2}1024\tf/)
+})
+
+t.test('direct writes fail on a failed disk, and wait for a slow one', { skip }, async t => {
+  const write = 'echo new | dd of=f oflag=direct conv=notrunc,sync status=none'
+  const slowWrite = `(${write}; touch written) & sleep 0.2; ls`
+  const { outputs } = await perform(t, 'echo old >f', { failShare: 1 }, `${write}; cat f`, { delayMs: 3_600_000 }, slowWrite)
+  t.match(outputs, [/^$/, /Input\/output error\nold\n$/, /^f\n$/])
 })
 
 t.test('mapped pages that were dirty before the volume filled up are kept', { skip }, async t => {

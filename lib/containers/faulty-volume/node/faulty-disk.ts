@@ -1,11 +1,11 @@
-// Applies faults to the requests of one mounted volume: it delays or fails syncs, takes away free space, and cuts power.
-// The kernel turns fdatasync(2), msync(2), O_SYNC and O_DSYNC into the same request as fsync(2).
+// Applies faults to the requests of one mounted volume: it delays or fails syncs and direct writes, takes away free
+// space, and cuts power. The kernel turns fdatasync(2), msync(2), O_SYNC and O_DSYNC into the same request as fsync(2).
 
 import * as fs from 'node:fs'
 import type { DiskCondition } from '../../../runtime/actor/index.js'
 import { seededRandom } from '../../../runtime/std/index.js'
-import { listChanges, type VolumeChanges, type VolumeServerOptions, type VolumeSpace } from '../index.js'
-import { FileSystem, isMappedWrite } from './file-system.js'
+import { listChanges, SyncGroups, type VolumeChanges, type VolumeServerOptions, type VolumeSpace } from '../index.js'
+import { FileSystem, isDirectWrite, isMappedWrite } from './file-system.js'
 import type { FuseConnection } from './fuse-connection.js'
 import { type ErrorCode, type FuseReply, type FuseRequest, initReply, opcodes } from './fuse-messages.js'
 import { losePower } from './power-loss.js'
@@ -26,8 +26,9 @@ export class FaultyDisk {
   readonly #space: VolumeSpace
   readonly #files: FileSystem
   readonly #syncsToHost: boolean
-  /** Each function ends the delay of one sync. */
-  readonly #delayedSyncs = new Set<() => void>()
+  /** Each function ends the delay of one request. */
+  readonly #delayed = new Set<() => void>()
+  readonly #syncGroups = new SyncGroups()
   #condition: DiskCondition = {}
   #hasPower = true
 
@@ -46,7 +47,7 @@ export class FaultyDisk {
   setCondition(condition: DiskCondition): void {
     this.#condition = condition
     this.#space.isFilled = condition.isFull === true
-    if (condition.delayMs === undefined) for (const proceed of this.#delayedSyncs) proceed()
+    if (condition.delayMs === undefined) for (const proceed of this.#delayed) proceed()
   }
 
   /** Every later request fails, so that the containers save nothing more as they die. */
@@ -79,26 +80,43 @@ export class FaultyDisk {
   #perform(request: FuseRequest): void {
     const hidden = this.syncDetector.handle(request)
     if (hidden !== undefined) return this.#reply(request, hidden)
-    const reply = this.#files.handle(request)
-    const mayBeUnsynced = changingOpcodes.includes(request.opcode) && !isMappedWrite(request) && !this.#files.journal.isEmpty
-    if (mayBeUnsynced) this.syncDetector.whenArmed(() => this.#reply(request, reply))
-    else this.#reply(request, reply)
+    const [isDirect, isChange] = [isDirectWrite(request), changingOpcodes.includes(request.opcode)]
+    if (isDirect && this.#failsNow()) return this.#reply(request, 'EIO')
+    if (isChange) this.#syncGroups.close(request.nodeId)
+    const result = this.#files.handle(request)
+    const reply = (): void => this.#attempt(request, () => this.#reply(request, result))
+    const finish = isDirect ? () => this.#afterDelay(reply) : reply
+    if (isChange && !isMappedWrite(request) && !this.#files.journal.isEmpty) this.syncDetector.whenArmed(finish)
+    else finish()
+  }
+
+  #failsNow(): boolean {
+    return Math.random() < (this.#condition.failShare ?? 0)
   }
 
   #delaySync(request: FuseRequest, isDataOnly: boolean): void {
+    const { nodeId, threadId } = request
     const sync = (): void => this.#attempt(request, () => this.#sync(request, isDataOnly))
-    if (this.#condition.delayMs === undefined) return sync()
+    if (this.#condition.delayMs === undefined || this.#syncGroups.join(nodeId, threadId, performance.now())) return sync()
+    this.#afterDelay(() => {
+      this.#syncGroups.open(nodeId, threadId, performance.now())
+      sync()
+    })
+  }
+
+  #afterDelay(action: () => void): void {
+    if (this.#condition.delayMs === undefined) return action()
     const proceed = (): void => {
       clearTimeout(timer)
-      this.#delayedSyncs.delete(proceed)
-      sync()
+      this.#delayed.delete(proceed)
+      action()
     }
     const timer = setTimeout(proceed, this.#condition.delayMs)
-    this.#delayedSyncs.add(proceed)
+    this.#delayed.add(proceed)
   }
 
   #sync(request: FuseRequest, isDataOnly: boolean): void {
-    if (Math.random() < (this.#condition.failShare ?? 0)) return this.#reply(request, 'EIO')
+    if (this.#failsNow()) return this.#reply(request, 'EIO')
     const { inodes, journal } = this.#files
     const inode = inodes.get(request.nodeId)
     if (request.opcode === opcodes.fsyncdir) journal.commit()

@@ -55,7 +55,10 @@ export class FileContents {
 
   allocate(inode: Inode, offset: number, length: number, mode: number): void {
     const { punchHole, zeroRange } = fallocateModes
-    if (!(mode & punchHole) && this.#fittingBytes(inode, offset, length) < length) failWith('ENOSPC')
+    // The first check spares a range that cannot fit from being probed page by page.
+    const fits = (): boolean =>
+      length <= inode.allocatedBytes + this.#space.freePages * pageBytes && this.#fittingBytes(inode, offset, length) === length
+    if (!(mode & punchHole) && !fits()) failWith('ENOSPC')
     this.#journal.allocate(inode, offset, mode & (punchHole | zeroRange) ? length : 0, () => {
       fallocate(this.#inodes.descriptorOf(inode), mode, offset, length)
       this.#inodes.stat(inode)
@@ -70,8 +73,24 @@ export class FileContents {
 
   #fittingBytes(inode: Inode, offset: number, length: number, freePages?: number): number {
     if (offset + length > fileBytesMax) failWith('EFBIG')
-    const isZero = (at: number): boolean => zeroPage.equals(this.readPage(inode, at))
-    return this.#space.fittingBytes({ size: inode.size, allocatedBytes: inode.allocatedBytes, isZero }, offset, length, freePages)
+    const isHole = (at: number): boolean => this.#isHole(inode, at)
+    return this.#space.fittingBytes({ size: inode.size, allocatedBytes: inode.allocatedBytes, isHole }, offset, length, freePages)
+  }
+
+  /** A reserved block also reads as zeros. Unlike a hole, it takes no more space if it is reserved again. */
+  #isHole(inode: Inode, offset: number): boolean {
+    if (!zeroPage.equals(this.readPage(inode, offset))) return false
+    const { keepSize, punchHole } = fallocateModes
+    const descriptor = this.#inodes.descriptorOf(inode)
+    const { blocks } = fs.fstatSync(descriptor)
+    try {
+      fallocate(descriptor, keepSize, offset, pageBytes)
+      if (fs.fstatSync(descriptor).blocks === blocks) return false
+      fallocate(descriptor, keepSize | punchHole, offset, pageBytes)
+    } catch {
+      // A host that cannot reserve blocks has only holes.
+    }
+    return true
   }
 
   readPage(inode: Inode, offset: number): Uint8Array {

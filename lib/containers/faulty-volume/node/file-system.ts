@@ -26,6 +26,7 @@ const changes = { mode: 1, uid: 2, gid: 4, size: 8, atime: 16, mtime: 32 } as co
 const listingsMax = 4096
 
 export const isMappedWrite = (request: FuseRequest): boolean => request.opcode === opcodes.write && (request.int32(20) & 1) !== 0
+export const isDirectWrite = (request: FuseRequest): boolean => request.opcode === opcodes.write && (request.int32(32) & O_DIRECT) !== 0
 
 export class FileSystem {
   readonly inodes: InodeTable
@@ -82,7 +83,7 @@ export class FileSystem {
       case opcodes.read:
         return [this.contents.read(inode, request.int64(8), request.int32(16))]
       case opcodes.write: {
-        const source = isMappedWrite(request) ? 'mapped' : request.int32(32) & O_DIRECT ? 'direct' : 'buffered'
+        const source = isMappedWrite(request) ? 'mapped' : isDirectWrite(request) ? 'direct' : 'buffered'
         return writeReply(this.contents.write(inode, request.int64(8), request.body.subarray(40), source))
       }
       case opcodes.fallocate:

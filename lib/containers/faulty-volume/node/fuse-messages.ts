@@ -43,6 +43,8 @@ const nameBytesMax = 255
 const cacheSeconds = 86_400
 const [asyncRead, bigWrites, parallelDirectoryOperations, maxPages] = [1, 1 << 5, 1 << 18, 1 << 22]
 const keepCache = 2
+/** Without this flag, or before Linux 5.16, every close(2) writes back the file's mapped pages. */
+const noFlush = 1 << 5
 const nanosPerSecond = 1_000_000_000n
 
 export type ErrorCode = keyof typeof constants.errno
@@ -59,6 +61,7 @@ export class FuseRequest {
   readonly nodeId: number
   readonly uid: number
   readonly gid: number
+  readonly threadId: number
   readonly body: Buffer
 
   constructor(bytes: Buffer) {
@@ -67,6 +70,7 @@ export class FuseRequest {
     this.nodeId = Number(bytes.readBigUInt64LE(16))
     this.uid = bytes.readUInt32LE(24)
     this.gid = bytes.readUInt32LE(28)
+    this.threadId = bytes.readUInt32LE(32)
     this.body = bytes.subarray(headerBytes, bytes.readUInt32LE(0))
   }
 
@@ -122,7 +126,7 @@ export const entryReply = (id: number, attributes: Attributes): FuseReply => [
 /** Lets the kernel cache that a name does not exist. */
 export const noEntryReply: FuseReply = [pack([0, 0, cacheSeconds, ...zeros(13)])]
 
-export const openReply = (handle = 0): FuseReply => [pack([handle], [keepCache, 0])]
+export const openReply = (handle = 0): FuseReply => [pack([handle], [keepCache | noFlush, 0])]
 
 export const writeReply = (bytes: number): FuseReply => [pack([], [bytes, 0])]
 

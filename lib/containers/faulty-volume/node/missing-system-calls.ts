@@ -4,7 +4,9 @@ import { spawnSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import * as fs from 'node:fs'
 import * as net from 'node:net'
-import { failWith } from './fuse-messages.js'
+import { getSystemErrorName } from 'node:util'
+import { fallocateInHelper } from './fallocate-process.js'
+import { type ErrorCode, failWith } from './fuse-messages.js'
 
 export const fallocateModes = { keepSize: 1, punchHole: 2, zeroRange: 16 } as const
 
@@ -15,6 +17,9 @@ function runOn(descriptor: number, program: string, args: readonly string[]): vo
 }
 
 export function fallocate(descriptor: number, mode: number, offset: number, length: number): void {
+  const errno = fallocateInHelper(descriptor, mode, offset, length)
+  if (errno === 0) return
+  if (errno !== undefined) failWith(getSystemErrorName(-errno) as ErrorCode)
   const { keepSize, punchHole, zeroRange } = fallocateModes
   const flags = mode & punchHole ? ['-p'] : [...(mode & keepSize ? ['-n'] : []), ...(mode & zeroRange ? ['-z'] : [])]
   runOn(descriptor, 'fallocate', [...flags, '-o', String(offset), '-l', String(length), '/proc/self/fd/3'])
