@@ -53,6 +53,13 @@ export function runtimeWarnings(
   return affectsPods && present.length > 0 ? [describe(describeRuntimes(present))] : []
 }
 
+/** The actor `containers` runs every kind of container except real ones, which its name does not reveal. */
+export function realContainerWarnings({ parts }: AffectedTargets, { runtimes = [] }: FaultTopology): string[] {
+  const names = parts.map(({ name }) => name)
+  const missed = names.map(name => name.replace(/\/containers$/, '/runc')).filter(name => !names.includes(name))
+  return runtimes.includes('runc') && missed.length > 0 ? [`real containers keep running: to hit them, name ${formatNames(missed)}`] : []
+}
+
 export const podWarnings = (unaffected: readonly PodInfo[], reason: string): string[] =>
   unaffected.length === 0 ? [] : [`the fault misses pods that ${reason}: ${formatNames(unaffected.map(podKeyOf))}`]
 

@@ -132,3 +132,15 @@ t.test('disk faults combine on the faulty volumes of a pod, and are rejected for
     warnings: [/only claims/, /syncfs .* install perl/]
   })
 })
+
+t.test('a fault on the containers of a node names the target for real containers', async t => {
+  const runtimeParts = ['containers', 'runc'].map(
+    (role): ComponentInfo => ({ address: `worker-1/${role}`, thread: `worker-1/${role}`, role, state: 'running' })
+  )
+  for (const fault of [{ action: 'kill' }, { action: 'kill', stayDown: true }, { action: 'pause' }]) {
+    const host = new RecordingHost()
+    host.currentTopology = { ...topology, runtimes: ['stand-in', 'runc'], parts: runtimeParts }
+    t.match(host.inject({ ...fault, targets: ['worker-1/containers'] }).done, /real containers keep running.*worker-1\/runc/)
+    t.equal(host.inject({ ...fault, targets: ['worker-1/containers,worker-1/runc'] }).warnings, undefined)
+  }
+})

@@ -5,7 +5,7 @@ import { machineOf } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
 import { actorsIn, addEffect } from '../down-and-paused-actors.js'
 import type { FaultKind, ResolvedFault } from '../fault-kind-definition.js'
-import { podWarnings, runtimeWarnings } from '../fault-limitation-warnings.js'
+import { podWarnings, realContainerWarnings, runtimeWarnings } from '../fault-limitation-warnings.js'
 import type { HostAction } from '../injector-backend-interface.js'
 import { formatLines } from '../message-formatting.js'
 import type { FaultTopology } from '../targets/topology.js'
@@ -45,7 +45,8 @@ export const kill: FaultKind<'kill', KillOptions> = {
   },
   warnings(resolved, topology) {
     const { fault, hit } = resolved
-    if (hit.parts.length > 0) return fault.power === true ? volumeWarnings(resolved, topology) : []
+    if (hit.parts.length > 0)
+      return [...realContainerWarnings(hit, topology), ...(fault.power === true ? volumeWarnings(resolved, topology) : [])]
     if (isRepeatedPodKill(resolved)) return containerWarnings(resolved)
     const running = new Set(runningPodsOf(resolved))
     const unaffected = hit.pods.filter(pod => !running.has(pod) && pod.hasEnded !== true)

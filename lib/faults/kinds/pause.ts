@@ -4,7 +4,7 @@
 import { formatDuration } from '../../runtime/std/index.js'
 import { addEffect } from '../down-and-paused-actors.js'
 import type { FaultKind } from '../fault-kind-definition.js'
-import { runtimeWarnings } from '../fault-limitation-warnings.js'
+import { realContainerWarnings, runtimeWarnings } from '../fault-limitation-warnings.js'
 import type { HostAction } from '../injector-backend-interface.js'
 import { formatLines } from '../message-formatting.js'
 import type { PodInfo } from '../targets/topology.js'
@@ -40,6 +40,7 @@ export const pause: FaultKind<'pause', ContainerFilter> = {
         unpausableRejection(resolved.hit.pods, resolved.fault.container)),
   warnings: (resolved, topology) => [
     ...containerWarnings(resolved),
+    ...realContainerWarnings(resolved.hit, topology),
     ...runtimeWarnings(
       { ...resolved.hit, pods: [], selections: [] },
       topology,

@@ -242,6 +242,9 @@ export class ComponentFaults {
     if (parts.some(({ address }) => ['running', 'paused'].includes(this.stateOf(address)))) return
     if (parts.some(({ address }) => this.isHeld(address)))
       throw new Error(`${name} is already down: \`kabuki chaos resume ${name}\` starts it`)
+    const runc = `${machineOf(name)}/runc`
+    if (name.endsWith('/containers') && this.stateOf(runc) === 'running')
+      throw new Error(`${name} is not running: to hit real containers, name ${runc}`)
     throw new Error(`${name} is not running: \`kabuki status --all\` shows what is`)
   }
 
