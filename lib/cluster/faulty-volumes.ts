@@ -2,7 +2,7 @@
 // volume while its node is paused or has no power.
 
 import { createHash } from 'node:crypto'
-import type { MountedFaultyVolume, VolumeChanges } from '../containers/faulty-volume/index.js'
+import type { Corruption, MountedFaultyVolume, VolumeChanges } from '../containers/faulty-volume/index.js'
 import { VolumeControl } from '../containers/faulty-volume/node/index.js'
 import type { DiskCondition } from '../runtime/actor/index.js'
 
@@ -54,6 +54,21 @@ export class FaultyVolumes {
     const seedOf = this.#nextSeeds()
     const affected = [...this.#bySocket.values()].filter(({ volume }) => volume.machine === machine && volume.pods.length > 0)
     return Promise.all(affected.map(async ({ volume, control }) => ({ ...volume, changes: await control.cutPower(seedOf(volume)) })))
+  }
+
+  /** A volume that several of the pods share is damaged once. */
+  corrupt(pods: readonly Pick<Pod, 'namespace' | 'name'>[], options: Omit<Corruption, 'mounts'>): Promise<VolumeOutcome[]> {
+    const seedOf = this.#nextSeeds()
+    const outcomes = [...this.#bySocket.values()].flatMap(({ volume, control }) => {
+      const { claim } = volume
+      const mounts = volume.mounts.filter(({ pod }) =>
+        pods.some(({ namespace, name }) => name === pod && claim.startsWith(`${namespace}/`))
+      )
+      return mounts.length === 0
+        ? []
+        : [control.corrupt({ ...options, mounts }, seedOf(volume)).then(changes => ({ claim, mounts, changes }))]
+    })
+    return Promise.all(outcomes)
   }
 
   /** Each fault gives each claim its own seed, which does not depend on the order in which they were mounted. */

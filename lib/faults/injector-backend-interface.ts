@@ -18,6 +18,14 @@ export type HostAction =
   | PodAction
   /** Corrupts the data that a store member has saved. */
   | { readonly act: 'corrupt'; readonly member: string }
+  /** Corrupts files in the faulty volumes of these pods. */
+  | {
+      readonly act: 'corruptFiles'
+      readonly pods: readonly { readonly namespace: string; readonly name: string }[]
+      readonly path: string | undefined
+      readonly bits: number | undefined
+      readonly truncate: boolean | undefined
+    }
   /** Releases the requests that this API rule holds, or that all rules hold. */
   | { readonly act: 'letGo'; readonly rule: string | undefined }
   /**
@@ -45,8 +53,12 @@ export interface DamagedFile {
   readonly claim: string
   /** The path in a container, or a relative path in the volume if no container sees the file. */
   readonly path: string
-  readonly change: 'lost' | 'torn' | 'removed' | 'restored' | 'reverted' | 'permissions'
-  /** How many bytes were unsynced. */
+  readonly change: 'lost' | 'torn' | 'removed' | 'restored' | 'reverted' | 'permissions' | 'flipped' | 'truncated'
+  /** The first byte that was flipped or cut off. */
+  readonly offset?: number
+  /** How many bits were flipped. */
+  readonly bits?: number
+  /** How many bytes were unsynced or cut off. */
   readonly bytes?: number
 }
 

@@ -82,6 +82,16 @@ await t.test('a power loss takes unsynced data from faulty claims only, and repo
   t.equal(await sh('plain', 'cat part/f'), 'safe\nrisky\n')
 })
 
+await t.test('corrupt-disk damages the files of one pod, and lists them', async t => {
+  for (const pod of ['other', 'db']) await sh(pod, 'echo intact >part/table')
+  const { files } = JSON.parse(await cluster.kabukiOk('chaos', 'corrupt-disk', 'pod/db', '--path', '/part/t*', '-o', 'json'))
+  t.hasStrict(files, [{ claim: 'default/db', path: '/v/part/table', change: 'flipped', bits: 1 }])
+  t.not(await sh('db', 'cat part/table'), 'intact\n')
+  t.equal(await sh('other', 'cat part/table'), 'intact\n')
+  t.match(await cluster.kabukiOk('chaos', 'corrupt-disk', 'pod/db', '--path', 'table', '--truncate'), 'table was truncated from 7 to')
+  t.match((await cluster.kabuki('chaos', 'corrupt-disk', 'pod/db', '--path', '/etc')).stderr, /has no file with data that matches/)
+})
+
 await t.test('a disk fault hits the selected pods, their replacements and pods that get their label', async t => {
   t.match((await cluster.kabuki('chaos', 'fail-disk', 'pod/plain')).stderr, /has mounted no faulty volume/)
   await cluster.kabukiOk('chaos', 'fail-disk', 'pod/app=db')

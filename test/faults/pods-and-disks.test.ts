@@ -144,3 +144,18 @@ t.test('a fault on the containers of a node names the target for real containers
     t.equal(host.inject({ ...fault, targets: ['worker-1/containers,worker-1/runc'] }).warnings, undefined)
   }
 })
+
+t.test('corrupt-disk damages the faulty volumes of a pod, and rejects options that would have no effect', async t => {
+  const host = new RecordingHost()
+  const pods = topology.pods.filter(({ name }) => name === 'web-0')
+  host.currentTopology = { ...topology, faultyVolumes: [{ machine: 'worker-1', pods, detectsSync: true }] }
+  const corrupt = (target: string, options = {}) => host.inject({ action: 'corrupt-disk', targets: [target], ...options })
+  t.throws(() => corrupt('pod/web-1'), /has mounted no faulty volume/)
+  t.throws(() => corrupt('control-0', { truncate: true }), /--truncate applies only to a pod/)
+  t.throws(() => corrupt('pod/web-0', { acceptLoss: true }), /only to a store member/)
+  t.throws(() => corrupt('pod/web-0', { for: '1s' }), /remove --for/)
+  t.throws(() => corrupt('pod/web-0', { truncate: true, bits: 2 }), /flips no bits/)
+  corrupt('pod/web-0', { path: '*.db' })
+  t.hasStrict(host.performed, [{ act: 'corruptFiles', pods, path: '*.db' }])
+  t.strictSame(host.ids, [])
+})

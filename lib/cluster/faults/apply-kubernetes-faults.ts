@@ -28,7 +28,7 @@ import { applyDiskConditions, corruptMemberLog } from './disk-faults.js'
 import { actOnPod, applyPodConditions } from './pod-faults.js'
 import { setTraffic } from './pod-traffic-faults.js'
 import { TopologyDiscovery } from './topology-discovery.js'
-import { cutVolumePower } from './volume-faults.js'
+import { corruptVolumes, cutVolumePower } from './volume-faults.js'
 
 export class ClusterFaultHost extends ThreadsHost {
   readonly #cluster: ClusterInfo
@@ -108,6 +108,8 @@ export class ClusterFaultHost extends ThreadsHost {
         return actOnPod(this.#cluster.runtime, act)
       case 'corrupt':
         return corruptMemberLog(this.#cluster.runtime, act.member)
+      case 'corruptFiles':
+        return corruptVolumes(this.#cluster.runtime.faultyVolumes, act)
       case 'letGo':
         return this.#rules.release(act.rule)
       case 'terminate':

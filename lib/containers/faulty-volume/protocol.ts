@@ -23,11 +23,22 @@ export interface VolumeServerInfo {
 export type VolumeCommand =
   | { readonly type: 'setCondition'; readonly condition: DiskCondition }
   | { readonly type: 'cutPower'; readonly seed: number }
+  | { readonly type: 'corrupt'; readonly seed: number; readonly corruption: Corruption }
+
+/** The options of `corrupt-disk`, and the mounts of the pods that it hits. */
+export interface Corruption {
+  readonly path?: string | undefined
+  readonly bits?: number | undefined
+  readonly truncate?: boolean | undefined
+  readonly mounts: readonly VolumeMountPath[]
+}
 
 export interface ChangedFile {
   /** The path from the root of the volume. */
   readonly path: string
-  readonly change: 'lost' | 'torn' | 'removed' | 'restored' | 'reverted' | 'permissions'
+  readonly change: 'lost' | 'torn' | 'removed' | 'restored' | 'reverted' | 'permissions' | 'flipped' | 'truncated'
+  readonly offset?: number
+  readonly bits?: number
   readonly bytes?: number
 }
 

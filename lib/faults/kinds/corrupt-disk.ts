@@ -3,38 +3,75 @@
 // state of the others (docs/reference/store.md).
 //
 // Without `acceptLoss`, the fault is rejected unless the remaining intact members form a majority.
+//
+// For a pod, it flips bits in the files of its faulty volumes, or truncates them. The pod keeps running.
 
 import { machineOf } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
 import { addEffect } from '../down-and-paused-actors.js'
+import { FaultError } from '../fault.js'
 import type { FaultKind, ResolvedFault } from '../fault-kind-definition.js'
 import type { ComponentInfo, FaultTopology } from '../targets/topology.js'
-import { describeDisks, diskRejection, storeMembersOf } from './disk-faults.js'
+import { describeDisks, diskOrVolumeRejection, missingVolumeWarnings, storeMembersOf } from './disk-faults.js'
 
-export const corruptDisk: FaultKind<'corrupt-disk', { readonly acceptLoss?: boolean }> = {
+export interface CorruptOptions {
+  readonly acceptLoss?: boolean
+  readonly path?: string
+  readonly bits?: number
+  readonly truncate?: boolean
+}
+
+const bitsMax = 10_000
+
+export const corruptDisk: FaultKind<'corrupt-disk', CorruptOptions> = {
   name: 'corrupt-disk',
-  summary: 'damage the log of a store member, and restart the member',
-  targetType: 'machine',
+  summary: 'damage the files of a pod, or the log of a store member',
+  targetType: 'pod or machine',
   isExclusive: true,
-  options: { acceptLoss: { type: 'flag', flag: 'accept-loss', help: 'proceed even if the store may lose data permanently' } },
+  options: {
+    acceptLoss: { type: 'flag', flag: 'accept-loss', help: 'proceed even if the store may lose data permanently' },
+    path: { type: 'text', flag: 'path', help: "a glob for the pod's files; default: one file of each faulty volume" },
+    bits: { type: 'integer', flag: 'bits', help: 'how many bits to flip in each file; default: 1', min: 1, max: bitsMax },
+    truncate: { type: 'flag', flag: 'truncate', help: 'truncate the files instead of flipping bits' }
+  },
   random: { role: 'store' },
-  rejection: (resolved, topology) =>
-    diskRejection(resolved, topology) ?? (resolved.fault.acceptLoss === true ? undefined : dataLossRejection(resolved, topology)),
+  check({ truncate, bits }) {
+    if (truncate === true && bits !== undefined) throw new FaultError('--truncate flips no bits: remove --bits or --truncate', ['bits'])
+  },
+  rejection(resolved, topology) {
+    const risksStore = resolved.hit.machines.length > 0 && resolved.fault.acceptLoss !== true
+    return (
+      optionRejection(resolved) ??
+      diskOrVolumeRejection(resolved, topology) ??
+      (risksStore ? dataLossRejection(resolved, topology) : undefined)
+    )
+  },
+  warnings: missingVolumeWarnings,
   staysActive: ({ fault }) => fault.forMs !== undefined,
   heldComponents: ({ hit }) => hit.machines.map(machine => `${machine}/store`),
   addConditions: ({ parts }, { hit }) => addEffect(parts, hit.held, 'isDown'),
-  actions: ({ fault: { forMs }, hit }) =>
-    hit.machines.flatMap(machine => [
-      { act: 'corrupt', member: `${machine}/store` },
-      { act: 'kill', target: `${machine}/store`, power: false, stayDown: false, forMs }
-    ]),
-  resultMessage(resolved) {
+  actions: ({ fault: { forMs, path, bits, truncate }, hit }) =>
+    hit.pods.length > 0
+      ? [{ act: 'corruptFiles', pods: hit.pods, path, bits, truncate }]
+      : hit.machines.flatMap(machine => [
+          { act: 'corrupt', member: `${machine}/store` },
+          { act: 'kill', target: `${machine}/store`, power: false, stayDown: false, forMs }
+        ]),
+  resultMessage(resolved, descriptions) {
+    if (resolved.hit.pods.length > 0) return descriptions.join('\n')
     const { forMs, acceptLoss } = resolved.fault
     const when = forMs === undefined ? 'restarts' : `restarts in ${formatDuration(forMs)}`
     const caveat = acceptLoss === true ? ',\nif a majority is intact; otherwise you need a backup' : ''
     return `corrupted ${describeDisks(resolved)}\nits member ${when}, finds the damage and rejoins from the others${caveat}`
   },
   sentence: ({ targets: [target] }) => `You corrupt the disk of ${target}`
+}
+
+function optionRejection({ fault, hit }: ResolvedFault<CorruptOptions>): string | undefined {
+  const podOption = (['path', 'bits', 'truncate'] as const).find(name => fault[name] !== undefined)
+  if (hit.pods.length === 0) return podOption && `--${podOption} applies only to a pod: name one, such as pod/db-0`
+  if (fault.acceptLoss === true) return '--accept-loss applies only to a store member: remove it'
+  return fault.forMs === undefined ? undefined : "the damage to a pod's files is permanent: remove --for"
 }
 
 /** A member that is down does not count as intact, because it may have damage that it has not detected yet. */

@@ -153,6 +153,8 @@ export class SimulatedHost implements FaultHost {
       case 'killPod':
       case 'pausePod':
         return this.#runFlow(() => performOnPod(action))
+      case 'corruptFiles':
+        throw new Error('the simulator has no faulty volumes: use --runtime runc')
       case 'corrupt':
         return corruptMemberLog(this.#options.world, action.member)
       default:

@@ -4,7 +4,7 @@ import * as net from 'node:net'
 import { createInterface } from 'node:readline'
 import { isDeepStrictEqual } from 'node:util'
 import type { DiskCondition } from '../../../runtime/actor/index.js'
-import type { VolumeChanges, VolumeCommand } from '../index.js'
+import type { Corruption, VolumeChanges, VolumeCommand } from '../index.js'
 
 const replyTimeoutMs = 30_000
 
@@ -34,6 +34,10 @@ export class VolumeControl {
 
   cutPower(seed: number): Promise<VolumeChanges | undefined> {
     return this.#send({ type: 'cutPower', seed })
+  }
+
+  corrupt(corruption: Corruption, seed: number): Promise<VolumeChanges | undefined> {
+    return this.#send({ type: 'corrupt', corruption, seed })
   }
 
   /** Resolves once the command has taken effect, or to undefined if the server has exited or does not reply. */

@@ -4,7 +4,8 @@
 import * as fs from 'node:fs'
 import type { DiskCondition } from '../../../runtime/actor/index.js'
 import { seededRandom } from '../../../runtime/std/index.js'
-import { listChanges, SyncGroups, type VolumeChanges, type VolumeServerOptions, type VolumeSpace } from '../index.js'
+import { type Corruption, listChanges, SyncGroups, type VolumeChanges, type VolumeServerOptions, type VolumeSpace } from '../index.js'
+import { corruptFiles } from './corrupt-files.js'
 import { FileSystem, isDirectWrite, isMappedWrite } from './file-system.js'
 import type { FuseConnection } from './fuse-connection.js'
 import { type ErrorCode, type FuseReply, type FuseRequest, initReply, opcodes } from './fuse-messages.js'
@@ -56,6 +57,17 @@ export class FaultyDisk {
     this.#hasPower = false
     this.#files.advance()
     return losePower(this.#files, seededRandom(seed))
+  }
+
+  /** Resolves once running programs read the damage. */
+  async corrupt(corruption: Corruption, seed: number): Promise<VolumeChanges> {
+    if (!this.#hasPower) throw new Error('its node has no power: try again when the pod runs')
+    const stale: number[] = []
+    try {
+      return listChanges(corruptFiles(this.#files, corruption, seededRandom(seed), id => stale.push(id)))
+    } finally {
+      for (const id of stale) await this.#connection.invalidate(id)
+    }
   }
 
   handle(request: FuseRequest): void {

@@ -6,7 +6,7 @@ import * as fs from 'node:fs'
 import * as net from 'node:net'
 import { constants } from 'node:os'
 import { pageBytes, type VolumeServerOptions } from '../index.js'
-import { type ErrorCode, type FuseReply, FuseRequest, transferBytesMax } from './fuse-messages.js'
+import { type ErrorCode, type FuseReply, FuseRequest, invalidation, transferBytesMax } from './fuse-messages.js'
 
 const mountOptions = 'fd=3,rootmode=40000,user_id=0,group_id=0,allow_other,default_permissions,nodev'
 const mountTimeoutMs = 60_000
@@ -41,6 +41,14 @@ export class FuseConnection {
     }
     const options = { handle, readable: true, writable: false, onread: { buffer, callback } }
     new net.Socket(options).on('error', onEnd).on('end', onEnd).resume()
+  }
+
+  /**
+   * Drops the kernel's cache of a file. The kernel may first need replies, so this thread must not wait for it. An error
+   * means that the kernel has forgotten the file.
+   */
+  invalidate(id: number): Promise<void> {
+    return new Promise(resolve => fs.write(this.#device, invalidation(id), () => resolve()))
   }
 
   reply({ unique }: FuseRequest, result: FuseReply | ErrorCode): void {

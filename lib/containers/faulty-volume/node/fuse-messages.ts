@@ -128,6 +128,9 @@ export const noEntryReply: FuseReply = [pack([0, 0, cacheSeconds, ...zeros(13)])
 
 export const openReply = (handle = 0): FuseReply => [pack([handle], [keepCache | noFlush, 0])]
 
+/** The notification FUSE_NOTIFY_INVAL_INODE for a whole file, including its header. */
+export const invalidation = (id: number): Buffer => Buffer.concat([pack([], [40, 2]), pack([0, id, 0, 0])])
+
 export const writeReply = (bytes: number): FuseReply => [pack([], [bytes, 0])]
 
 export const statfsReply = ({ capacityBytes, freePages, capacityFiles, freeFiles }: VolumeSpace): FuseReply => [

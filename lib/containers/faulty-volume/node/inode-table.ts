@@ -67,6 +67,18 @@ export class InodeTable {
     return stats && this.#byHostNumber.get(stats.ino)
   }
 
+  findByHostNumber(number: bigint): Inode | undefined {
+    return this.#byHostNumber.get(number)
+  }
+
+  /** Accounts for a change that did not come from the kernel. Returns the file's inode, if the table has it. */
+  noteOutsideChange(before: fs.BigIntStats, after: fs.BigIntStats): Inode | undefined {
+    const inode = this.#byHostNumber.get(after.ino)
+    if (inode === undefined) this.#space.usedBytes += Number(after.blocks - before.blocks) * blockBytes
+    else this.stat(inode)
+    return inode
+  }
+
   /** Adds a reference of the kernel to the inode at an entry. */
   reference(entry: Entry, stats: fs.BigIntStats): Inode {
     const inode = this.#byHostNumber.get(stats.ino) ?? this.#add(stats)

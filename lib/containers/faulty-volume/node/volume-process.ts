@@ -58,7 +58,8 @@ async function serve(options: VolumeServerOptions): Promise<VolumeServerInfo> {
   return { socket, detectsSync }
 }
 
-function perform(disk: FaultyDisk, command: VolumeCommand): VolumeChanges {
+function perform(disk: FaultyDisk, command: VolumeCommand): VolumeChanges | Promise<VolumeChanges> {
+  if (command.type === 'corrupt') return disk.corrupt(command.corruption, command.seed)
   if (command.type === 'cutPower') return disk.cutPower(command.seed)
   disk.setCondition(command.condition)
   return listChanges([])
