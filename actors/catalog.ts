@@ -8,11 +8,13 @@ import type { pluginHostOf } from './plugin-host.js'
 // The protocols of the actors that the launcher talks to.
 export type { ControllerManagerProtocol } from './controller-manager.js'
 export type { DashboardProtocol } from './dashboard.js'
+export type { ClusterDnsProtocol } from './dns.js'
 export type { KubeProxyProtocol } from './kube-proxy.js'
 export type { KubeletProtocol } from './kubelet.js'
 export type { ProberArgs, ProberProtocol } from './prober.js'
 export type { ReconcilerProtocol } from './reconciler.js'
 export type { SupervisorProtocol } from './supervisor.js'
+export type { WorkloadClientsProtocol } from './workload-clients.js'
 
 const loaders = {
   apiserver: async () => (await import('./apiserver.js')).apiserver,
@@ -31,7 +33,8 @@ const loaders = {
   runc: async () => (await import('./runc.js')).runc,
   scheduler: async () => (await import('./scheduler.js')).scheduler,
   store: async () => (await import('./store.js')).store,
-  supervisor: async () => (await import('./supervisor.js')).supervisorOf(find)
+  supervisor: async () => (await import('./supervisor.js')).supervisorOf(find),
+  'workload-clients': async () => (await import('./workload-clients.js')).workloadClients
 }
 
 // This line compiles only if the topology passes each actor all of its required arguments, and no unknown ones.

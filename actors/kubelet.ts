@@ -44,6 +44,8 @@ export interface KubeletProtocol
   logs(query: LogQuery): Stream<Uint8Array>
   /** Runs one command to completion, without a terminal. */
   exec(command: ExecQuery): ExecResult
+  /** Returns the ID of the container's latest run. */
+  findContainer(query: LogQuery): string
   /** Returns the current resource usage of the node and its pods. */
   usage(): NodeUsage
   /** Simulates another process that uses up the listed resources of the machine. Resources not listed are released. */
@@ -89,6 +91,7 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
   on: {
     logs: (ctx, { containerRequests }, query) => containerRequests.streamLogs(query, () => ctx.stream()),
     exec: (_ctx, { containerRequests }, query) => containerRequests.exec(query),
+    findContainer: (_ctx, { containerRequests }, query) => containerRequests.findId(query),
     usage: (_ctx, { measureUsage }) => measureUsage(),
     areImagesSimulated: (_ctx, { workers }, { namespace, name, images }) =>
       images.every(image => workers.find(namespace, name)?.runtime.standInFor(image)?.simulated === true),

@@ -16,8 +16,8 @@ import { buildDashboard } from './dashboard/build-dashboard.js'
 import { directImportsPlugin } from './dashboard/bypass-index-modules.js'
 import { checkout, dist, pathPattern } from './paths.js'
 
-/** Supervisors run in the main thread. Controllers, containers and the prober use the bundle of another actor. */
-const threadStarters = catalog.filter(name => !['supervisor', 'controller', 'container', 'prober'].includes(name))
+/** Supervisors run in the main thread. The others here use the bundle of another actor. */
+const threadStarters = catalog.filter(name => !['supervisor', 'controller', 'container', 'prober', 'workload-clients'].includes(name))
 /** The actors in each thread's bundle, by the bundle's name. */
 const threadBundles: Readonly<Record<string, readonly string[]>> = {
   ...Object.fromEntries(threadStarters.map(actor => [actor, [actor]])),

@@ -22,7 +22,7 @@ export const catalogUrl = new URL(`${bundle}roster.js`, import.meta.url).href
 export const sharedBundles = {
   'controller-manager': ['controller-manager', 'controller'],
   containers: ['containers', 'container'],
-  dashboard: ['dashboard', 'prober'], // Both start on demand, and one bundle keeps the package smaller.
+  dashboard: ['dashboard', 'prober', 'workload-clients'], // They start on demand, and one bundle keeps the package smaller.
   kubelet: ['kubelet', 'kube-proxy'],
   'control-plane': ['store', 'apiserver', 'controller-manager', 'controller']
 } as const
@@ -34,7 +34,7 @@ export function bundleOf(actor: string, { threads, nodeThreads }: Layout): strin
   if (threads === 'one' && actor === 'store') return 'control-plane' // The store starts first.
   // The kubelet and kube-proxy share a thread, and either may start first.
   if (nodeThreads === 'one' && actor === 'kube-proxy') return 'kubelet'
-  if (actor === 'prober') return 'dashboard'
+  if (actor === 'prober' || actor === 'workload-clients') return 'dashboard'
   return actor === 'controller' ? 'controller-manager' : actor
 }
 

@@ -315,6 +315,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [...base, 'lib/io/dns', ...of('kubernetes', 'kinds proxy')],
     types: ['lib/io/sockets', 'lib/kubernetes/kubelet']
   },
+  'lib/chaos/clients': { imports: ['lib/runtime/actor'], types: ['lib/io/http'] },
   'lib/chaos/diagnosis': {
     imports: ['lib/kubernetes/health', 'lib/kubernetes/object'],
     types: ['lib/runtime/trace', 'lib/chaos/probe', 'lib/kubernetes/kinds']
@@ -323,6 +324,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [
       'lib/kubernetes/container-environment',
       'lib/chaos/diagnosis',
+      'lib/chaos/clients',
       ...of('runtime', 'std'),
       ...of('kubernetes', 'feature-gates object yaml health client'),
       'lib/faults',
@@ -338,7 +340,8 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [
       'lib/kubernetes/container-environment',
       'lib/runtime/std',
-      ...of('kubernetes', 'object yaml'),
+      ...of('kubernetes', 'object yaml names network'),
+      'lib/io/sockets',
       'lib/junit',
       ...of('chaos', 'probe diagnosis experiment'),
       'lib/manifests',
@@ -457,7 +460,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('store', 'storage raft member etcd etcd-storage'),
       ...of('kubernetes', 'apiserver controllers scheduler kubelet proxy fabric'),
       ...of('containers', 'runtime pod-network runc shell host-program js-module images stand-in node-runtimes'),
-      'lib/chaos/probe',
+      ...of('chaos', 'probe clients'),
       'lib/user-actors/controller',
       'lib/dashboard/live',
       'lib/topology'
@@ -533,9 +536,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('containers', 'registry host-program pod-network/node runtime/node runc/node shell/node host-program/node js-module/node'),
       'lib/faults',
       'lib/faults/threads',
-      'lib/chaos/probe',
-      'lib/chaos/experiment',
-      'lib/chaos/runner',
+      ...of('chaos', 'probe clients experiment runner'),
       'lib/topology'
     ],
     types: [

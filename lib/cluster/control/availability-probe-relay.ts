@@ -1,20 +1,17 @@
 // Passes one call of a probe to the prober actor. The first call starts that actor, and it stops when no call has come for a while.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ProberArgs, ProberProtocol, SupervisorProtocol } from '../../../actors/catalog.js'
+import type { ProberArgs, ProberProtocol } from '../../../actors/catalog.js'
 import { type CallerNode, chooseCallerNode, failedCall, type Probe, type ProbeCallResult, probeTimeoutMs } from '../../chaos/probe/index.js'
 import { probeClientByte } from '../../io/sockets/index.js'
 import { addressIn } from '../../kubernetes/network/index.js'
 import type { Outcome, Ref } from '../../runtime/actor/index.js'
-import { type ActorArgsByName, rootSupervisor } from '../../topology/index.js'
+import type { ActorArgsByName } from '../../topology/index.js'
 import type { ClusterWithFaults } from '../faults/fault-injector-driver.js'
+import { actorRetryMs, actorStartMs, keepActorRunning } from './on-demand-actor.js'
 
 const prober = 'root/prober' as Ref<ProberProtocol>
-const supervisor: Ref<SupervisorProtocol> = rootSupervisor
-const startMs = 20_000
-const retryMs = 20
 const idleMs = 30_000
-const idleTimers = new WeakMap<object, NodeJS.Timeout>()
 const lastCallers = new WeakMap<object, string>()
 
 type KubeletArgs = ActorArgsByName['kubelet']
@@ -28,7 +25,7 @@ export async function probeService(cluster: ClusterWithFaults, probe: Probe): Pr
   if (first === undefined || config.runtime === 'simulated')
     throw new Error('this cluster has no node that runs containers, so nothing can call or serve a Service: use another runtime, or --sim')
   const args: ProberArgs = { apiservers: first.apiservers, nameServer: first.clusterDns, hasRealPods: config.runtime === 'runc' }
-  const waitMs = (probe.timeoutMs ?? probeTimeoutMs) + startMs
+  const waitMs = (probe.timeoutMs ?? probeTimeoutMs) + actorStartMs
   if (probe.command !== undefined) {
     await ensureProber(cluster, args, {})
     const withoutKubelet = kubelets.map(({ node }) => node).filter(node => !isRunning(cluster, `${node}/kubelet`))
@@ -59,13 +56,9 @@ function unwrapReply(outcome: Outcome<ProbeCallResult>): ProbeCallResult {
 
 async function ensureProber(cluster: ClusterWithFaults, args: ProberArgs, client: { readonly address?: string }): Promise<void> {
   const { runtime } = cluster
-  const stop = (): void => void (cluster.isStopping || runtime.call(supervisor, startMs, 'drop', { address: prober }))
-  clearTimeout(idleTimers.get(runtime))
-  idleTimers.set(runtime, setTimeout(stop, idleMs).unref())
-  for (const untilMs = performance.now() + startMs; performance.now() < untilMs && !cluster.isStopping; await sleep(retryMs)) {
-    if (runtime.where.of(prober) === undefined)
-      await runtime.call(supervisor, startMs, 'add', { address: prober, actor: 'prober', args, thread: prober })
-    const prepared = await runtime.call(prober, startMs, 'prepare', client)
+  for (const untilMs = performance.now() + actorStartMs; performance.now() < untilMs && !cluster.isStopping; await sleep(actorRetryMs)) {
+    await keepActorRunning(cluster, 'prober', args, idleMs)
+    const prepared = await runtime.call(prober, actorStartMs, 'prepare', client)
     if (prepared.ok && prepared.value) return
     if (!prepared.ok && prepared.error.code === 'no client') throw new Error(`cannot create the probe's client: ${prepared.error.detail}`)
   }

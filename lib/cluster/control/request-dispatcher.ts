@@ -1,5 +1,6 @@
 // Dispatches the requests that arrive on a cluster's control socket.
 
+import type { ClientBatch } from '../../chaos/clients/index.js'
 import type { ContainerCommand } from '../../chaos/experiment/index.js'
 import type { Probe } from '../../chaos/probe/index.js'
 import type { TopologyQuery } from '../../faults/index.js'
@@ -89,9 +90,9 @@ export async function handleControlRequest(cluster: ControlledCluster, { method,
     case 'open':
       return cluster.history.open(params as RequestFilter)
     case 'probe':
-      return (await import('./availability-probe-relay.js')).probeService(cluster, params as Probe)
     case 'exec':
-      return (await import('./container-exec.js')).execInContainer(cluster, params as ContainerCommand)
+    case 'perform':
+      return handleClientRequest(cluster, method, params)
     case 'emptyWrite': // The `--wait` of earlier releases calls this, and ignores the response.
     case 'firstWrite':
       return (await import('./write-recovery-time.js')).firstWriteAfter(cluster, params as { readonly id?: string })
@@ -117,6 +118,13 @@ async function whenReady(cluster: ControlledCluster): Promise<unknown> {
     kubeconfig: cluster.kubeconfig,
     etcd: cluster.etcdUrls
   }
+}
+
+/** Handles the calls of an experiment's probes and workload. */
+async function handleClientRequest(cluster: ControlledCluster, method: string, params: unknown): Promise<unknown> {
+  if (method === 'probe') return (await import('./availability-probe-relay.js')).probeService(cluster, params as Probe)
+  if (method === 'exec') return (await import('./container-exec.js')).execInContainer(cluster, params as ContainerCommand)
+  return (await import('./workload-client-relay.js')).performOperations(cluster, params as ClientBatch)
 }
 
 /** The experiment code is loaded when the first experiment starts. */

@@ -36,6 +36,11 @@ export class ContainerRequests {
     return outcome.ok ? outcome.value : reject(outcome.error.code, outcome.error.detail)
   }
 
+  findId(query: LogQuery): string | Rejection {
+    const instance = this.#findInstance(query, false)
+    return 'id' in instance ? instance.id : instance
+  }
+
   /** Returns the names of the containers that were killed. */
   kill({ namespace, name, container }: PodQuery): readonly string[] | Rejection {
     return this.#workers.find(namespace, name)?.containers.kill(container) ?? rejectUnknownPod(name)
