@@ -10,12 +10,14 @@ import { type DnsOwner, dnsPort } from '../lib/io/dns/index.js'
 import type { SocketAddress } from '../lib/io/sockets/index.js'
 import { ApiClient, type ApiRef, Informer, resources } from '../lib/kubernetes/client/index.js'
 import type { EndpointSlice, Service } from '../lib/kubernetes/kinds/index.js'
-import { resolveClusterName, serviceOf, shouldForward } from '../lib/kubernetes/proxy/index.js'
+import { IsolatedClients, resolveClusterName, serviceOf, shouldForward } from '../lib/kubernetes/proxy/index.js'
 import { type Actor, ask, type Context, type Flow, sleep } from '../lib/runtime/actor/index.js'
 
 export interface ClusterDnsProtocol extends DnsOwner {
   /** The fabric polls this while it holds back the first lookups. */
   isListening(): boolean
+  /** Names the node of each workload client that a fault has isolated, by the client's address. */
+  setIsolatedClients(nodes: Readonly<Record<string, string>>): void
 }
 
 interface DnsArgs {
@@ -28,6 +30,7 @@ interface DnsState {
   readonly args: DnsArgs
   readonly services: Informer<Service>
   readonly slices: Informer<EndpointSlice>
+  readonly isolated: IsolatedClients
   phase: 'syncing' | 'binding' | 'listening'
 }
 
@@ -44,17 +47,21 @@ export const dns: Actor<ClusterDnsProtocol, DnsArgs, DnsState> = {
     services.start()
     slices.start()
     ctx.show({ ready: false })
-    return { args, services, slices, phase: 'syncing' }
+    return { args, services, slices, isolated: new IsolatedClients(), phase: 'syncing' }
   },
   on: {
     isListening: (_ctx, { phase }) => phase === 'listening',
-    question(_ctx, { args, services, slices }, query) {
-      const response = resolveClusterName(query, {
+    setIsolatedClients: (_ctx, { isolated, slices }, nodes) => isolated.update(nodes, [...slices.store.values()]),
+    question(_ctx, { args, services, slices, isolated }, query) {
+      const source = {
         hasHostAlias: args.hasHostAlias === true,
-        service: key => services.store.get(key),
-        slices: key => slices.store.byIndex('service', key),
+        service: (key: string) => services.store.get(key),
+        slices: (key: string) => slices.store.byIndex('service', key),
         services: () => services.store.values()
-      })
+      }
+      const localSource = isolated.sourceFor(query.client, source)
+      const local = localSource && resolveClusterName(query, localSource)
+      const response = local?.status === 'NOERROR' ? local : resolveClusterName(query, source)
       return shouldForward(query, response) ? { ...response, isForeign: true } : response
     }
   },

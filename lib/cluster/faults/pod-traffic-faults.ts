@@ -1,10 +1,18 @@
 // Applies traffic rules on threads. It finds the addresses of the pods that they name, and follows pods as they start, end or change labels.
 
+import type { ClusterDnsProtocol } from '../../../actors/catalog.js'
+import { workloadClientLabel } from '../../chaos/clients/index.js'
 import { type FaultTopology, type Injector, podMatcher } from '../../faults/index.js'
 import type { FaultBypass } from '../../io/sockets/index.js'
-import type { TrafficRule } from '../../runtime/actor/index.js'
+import { outside, type Ref, type TrafficRule } from '../../runtime/actor/index.js'
 import type { ActorArgsByName } from '../../topology/index.js'
 import type { ClusterActors } from '../read-only-cluster-views.js'
+
+const dnsActor = 'root/dns' as Ref<ClusterDnsProtocol>
+const dnsTimeoutMs = 10_000
+
+const isIsolated = (rules: readonly TrafficRule[], node: string): boolean =>
+  rules.some(({ ways, condition: { cut, loss = 0 } }) => (cut === true || loss >= 1) && ways[`${node}>${outside}`])
 
 export function setTraffic({ runtime, topology }: ClusterActors, rules: readonly TrafficRule[]): Promise<void> {
   const dns = topology.machines.flatMap(({ children }) => children).find(({ actor }) => actor === 'dns')?.args as
@@ -12,16 +20,23 @@ export function setTraffic({ runtime, topology }: ClusterActors, rules: readonly
     | undefined
   const matches = podMatcher(rules)
   const pods = new Map<string, readonly string[]>()
-  /** Recomputes which selectors match the pod at this address, and returns true if they changed. */
+  const isolatedClients = new Map<string, string>()
+  /** Recomputes how the rules treat the pod at this address, and returns true if that may have changed. */
   const update = (address: string): boolean => {
-    const pod = runtime.pods.get(address)
+    const [pod, wasIsolatedClient] = [runtime.pods.get(address), isolatedClients.delete(address)]
     const [before, now] = [pods.get(address) ?? [], pod === undefined ? [] : matches(pod)]
     if (now.length === 0) pods.delete(address)
     else pods.set(address, now)
-    return before.join('\n') !== now.join('\n')
+    const node = pod?.labels[workloadClientLabel] && runtime.addresses.machineOf(address)
+    if (node && isIsolated(rules, node)) isolatedClients.set(address, node)
+    return before.join('\n') !== now.join('\n') || wasIsolatedClient || isolatedClients.has(address)
   }
-  const publish = (): Promise<void> =>
-    runtime.setTraffic({ rules, pods: Object.fromEntries(pods), ...(dns && { dnsAddress: runtime.addresses.twinOf(dns.listen.address) }) })
+  const publish = (): Promise<void> => {
+    if (runtime.where.of(dnsActor) !== undefined)
+      void runtime.call(dnsActor, dnsTimeoutMs, 'setIsolatedClients', Object.fromEntries(isolatedClients))
+    const names = dns && { dnsAddress: runtime.addresses.twinOf(dns.listen.address), dnsClients: [...isolatedClients.keys()] }
+    return runtime.setTraffic({ rules, pods: Object.fromEntries(pods), ...names })
+  }
   for (const address of runtime.pods.keys()) update(address)
   runtime.onAssigned = async address => (update(address) ? publish() : undefined)
   return publish()

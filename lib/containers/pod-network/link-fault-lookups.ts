@@ -46,6 +46,7 @@ export class LinkMap {
   readonly links: readonly FaultedLink[]
   readonly #groups: readonly AddressGroup[]
   readonly #proxied: readonly string[]
+  readonly #exemptions: readonly string[]
 
   constructor(network: FaultedLinks) {
     const { links, traffic = noPodTraffic, proxied = [] } = network
@@ -54,6 +55,12 @@ export class LinkMap {
       conditionBetween(links.get(`${from[0]}>${to[0]}`), traffic.rules, from, to)
     this.#groups = groups
     this.#proxied = proxied.flatMap(range => nftRange(range) ?? [])
+    this.#exemptions = (traffic.dnsClients ?? [])
+      .filter(client => !client.includes(':'))
+      .flatMap(client => [
+        `ip saddr ${client} ip daddr ${traffic.dnsAddress} return`,
+        `ip saddr ${traffic.dnsAddress} ip daddr ${client} return`
+      ])
     this.links = groups.flatMap(from =>
       groups.flatMap(to => {
         const condition = conditionOf(from, to)
@@ -70,7 +77,7 @@ export class LinkMap {
       if (rules.length > 0) bySender.set(link.from, (bySender.get(link.from) ?? new Map()).set(link.to, table.chain('link', rules)))
     }
     const senders = new Map([...bySender].map(([group, chains]) => [group, table.chain('from', this.#dispatch(receiver, chains))]))
-    return senders.size === 0 ? undefined : table.chain('links', this.#dispatch(sender, senders))
+    return senders.size === 0 ? undefined : table.chain('links', [...this.#exemptions, ...this.#dispatch(sender, senders)])
   }
 
   /** Rules that go to the chain of a packet's group. Pods come first, because their addresses are within their machines' ranges. */

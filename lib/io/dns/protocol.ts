@@ -22,7 +22,7 @@ export interface DnsProtocol {
 
 /** The messages that an owner must handle after it calls `serve`. */
 export interface DnsOwner {
-  question(question: DnsQuestion): DnsResponse
+  question(question: DnsQuestion & { readonly client?: string }): DnsResponse
 }
 
 export interface DnsQuestion {

@@ -79,6 +79,8 @@ export class Routes {
   #hop(to: Destination, from: string | undefined, machine: string | undefined): RouteConditions | undefined {
     const addresses = this.#addresses
     if (from !== undefined && addresses.twinOf(from) === addresses.twinOf(to.address)) return undefined
+    const { dnsAddress, dnsClients } = this.#traffic
+    if (from !== undefined && dnsClients?.includes(addresses.twinOf(from)) && addresses.twinOf(to.address) === dnsAddress) return undefined
     const [sender, receiver] = [this.#endAt(from), this.#endAt(to.address)]
     const source: LinkEnd | undefined = sender ?? (machine === undefined ? undefined : [machine])
     if (source === undefined) return undefined

@@ -24,6 +24,8 @@ export interface PodTraffic {
   readonly pods: Readonly<Record<string, readonly string[]>>
   /** The address of the built-in DNS server, which link faults treat as outside the cluster. */
   readonly dnsAddress?: string
+  /** The addresses of workload clients that still reach it from an isolated node, because they stand for connected clients. */
+  readonly dnsClients?: readonly string[]
 }
 
 export const noPodTraffic: PodTraffic = { rules: [], pods: {} }

@@ -56,7 +56,8 @@ export const loadDns: PortLoader = async () => services => (owner, post) => {
       })
     }
     waiting++
-    post('asked', { question: questionOrError, reply } satisfies PendingQuery)
+    const question = { ...questionOrError, client: addresses.twinOf(client) }
+    post('asked', { question, reply } satisfies PendingQuery)
     return true
   }
   return definePort<DnsProtocol & DnsEvents>({
