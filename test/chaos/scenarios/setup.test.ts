@@ -68,3 +68,22 @@ t.test('a placeholder is supplied only for what is required and missing', async 
   const role = { kind: 'Role', metadata: { name: 'r' }, rules: [{ resources: ['secrets'], verbs: ['create'] }] }
   t.strictSame(supplied([...objects, role], { runtime: 'runc', host: 'threads' }), [], 'a real program may create its own Secret')
 })
+
+t.test('real programs keep a fixed address in the range of Services, and a missing class follows the faulty default', async t => {
+  const services = ['10.96.0.50', '172.20.0.50'].map((clusterIP, index) => ({
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: `s${index}` },
+    spec: { clusterIP }
+  }))
+  const { manifests } = setupOf([...services, withClaim({ storageClassName: 'gp3' })], {
+    runtime: 'runc',
+    host: 'threads',
+    defaultStorageClass: 'faulty'
+  })
+  t.strictSame(
+    manifests.flatMap(({ object }) => object.spec?.clusterIP ?? []),
+    ['10.96.0.50']
+  )
+  t.match(manifests.find(({ object }) => object.kind === 'StorageClass').object.provisioner, /faulty/)
+})

@@ -1,5 +1,7 @@
 // Removes what only works in the application's own cluster, such as another scheduler, a hosted webhook or a fixed address.
 
+import { cidrContains } from '../../../io/sockets/index.js'
+import { routedRanges } from '../../../kubernetes/network/index.js'
 import type { Manifest, ManifestObject } from '../../../manifests/index.js'
 import { objectName } from '../../diagnosis/index.js'
 import { isWebhookConfiguration } from '../../experiment/index.js'
@@ -25,7 +27,9 @@ export function withoutOutsideSoftware<M extends Manifest>(manifests: readonly M
     if ((kind === 'StorageClass' && metadata.name === 'standard') || (kind === 'APIService' && !runsPrograms))
       return !leftOut.push(objectName(object))
     if (kind === 'StorageClass') adaptClass(object)
-    if (kind === 'Service' && /\d/.test(object.spec?.clusterIP)) {
+    // A real program or a workload may call a Service by its address.
+    const address = String(object.spec?.clusterIP)
+    if (kind === 'Service' && /\d/.test(address) && !(runsPrograms && cidrContains(routedRanges.services, address))) {
       for (const field of ['clusterIP', 'clusterIPs']) delete object.spec[field]
       leftOut.push(`the clusterIP of ${objectName(object)}`)
     }

@@ -1,12 +1,14 @@
 // Builds the claims, classes and volumes that the manifests expect from their cluster.
 
+import { faultyProvisioner } from '../../../kubernetes/names/index.js'
 import type { ManifestObject } from '../../../manifests/index.js'
 import { podSpecOf, type ScenarioSettings } from '../application.js'
 import type { Placeholders } from './placeholders.js'
 
 const classType = 'storage.k8s.io/v1 StorageClass'
 
-export const provisionerFor = ({ host }: ScenarioSettings): string => (host === 'simulator' ? 'disk.kabuki.dev' : 'rancher.io/local-path')
+export const provisionerFor = ({ host, defaultStorageClass }: ScenarioSettings): string =>
+  host === 'simulator' ? 'disk.kabuki.dev' : defaultStorageClass === 'faulty' ? faultyProvisioner : 'rancher.io/local-path'
 
 export function supplyStorage(objects: readonly ManifestObject[], placeholders: Placeholders, settings: ScenarioSettings): void {
   // Nothing says what kind of volume a missing claim has. A file share is the kind that causes no finding.
