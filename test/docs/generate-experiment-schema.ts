@@ -5,6 +5,7 @@
 
 import { clusterOptions } from '../../lib/chaos/experiment/cluster-options.js'
 import { assertionsMax, probesMax, stepsMax } from '../../lib/chaos/experiment/experiment.js'
+import { tolerableAnomalies } from '../../lib/chaos/experiment/workload/checks/anomalies.js'
 import { clientsMax } from '../../lib/chaos/experiment/workload/workload-parser.js'
 import { percentiles } from '../../lib/chaos/probe/index.js'
 import { camelCase, catalogue, faultOptionsOf, targetParametersOf } from '../../lib/faults/index.js'
@@ -43,8 +44,14 @@ const condition = more => ({ ...object({ ...conditionFields, ...more }), oneOf: 
 const stepKinds = [
   { fault: described('Starts a fault without waiting.', ref('fault')) },
   {
-    wait: described('Waits for a time, a condition or acknowledged writes.', {
-      anyOf: [ref('duration'), ref('condition'), object({ writes: integer(1) }, ['writes'])]
+    wait: described('Waits for a time, a condition, acknowledged writes, successful calls or a failover.', {
+      anyOf: [
+        ref('duration'),
+        ref('condition'),
+        object({ writes: integer(1) }, ['writes']),
+        object({ calls: integer(1) }, ['calls']),
+        object({ failover: { const: true } }, ['failover'])
+      ]
     }),
     within
   },
@@ -88,6 +95,11 @@ const stringMap = { type: 'object', additionalProperties: { type: 'string' } }
 const workloadFields = {
   image: text('An image with sh, sleep and the client program.'),
   check: { enum: ['set', 'register'] },
+  tolerate: described('The anomalies that do not fail the run.', list({ enum: tolerableAnomalies.set })),
+  longestOutage: described('Bounds on the longest time without a successful write.', ref('durationBounds')),
+  client: text('A shell command that starts a program, which exchanges one line of JSON for each operation.'),
+  files: described("Files for the clients' working directory: paths, or text by name.", { anyOf: [list({ type: 'string' }), stringMap] }),
+  readEvery: described('How often each node reads a set during the run. Default: 2s.', ref('duration')),
   write: text('A shell command that stores $VALUE.'),
   read: text('A shell command that prints all values of the set, or the value of the register.'),
   setup: text('A shell command that must succeed once before the first write.'),
@@ -146,7 +158,11 @@ const definitions = {
       { type: 'string' },
       object({ podFrom: text('A command that prints the pod to hit.') }, ['podFrom']),
       object({ nodeFrom: text('A command that prints the pod whose node to hit.') }, ['nodeFrom']),
-      object({ nodeOf: text('The pod whose node to hit: pod/NAME, or pods.'), selector: text('A label selector.'), namespace }, ['nodeOf'])
+      ...['podOf', 'nodeOf'].map(key =>
+        object({ [key]: text('pod/NAME, service/NAME, or pods.'), selector: text('A label selector.'), namespace, index: integer(0) }, [
+          key
+        ])
+      )
     ]
   },
   condition: condition({}),
@@ -164,6 +180,7 @@ const fileFields = {
   cluster: described('Options of startCluster.', object({ ...mapValues(clusterOptions, clusterOptionSchema), nodeGrace: ref('duration') })),
   manifests: described('Inline objects, or paths relative to this file.', ref('manifests')),
   readyWithin: described('How long the manifests may take to become healthy. Default: 1m.', ref('duration')),
+  ready: described('Conditions that must hold before the first step.', list(condition({ name }))),
   simulator: described(
     'Runs the experiment in the simulator, with these settings.',
     object({
@@ -173,10 +190,10 @@ const fileFields = {
   ),
   diagnose: described('Names the causes of failed calls, and fails if the manifests could avoid one.', { type: 'boolean' }),
   probes: described('Calls that repeat during the run.', list(object(probeFields, ['call']), probesMax)),
-  workload: described(
-    'Clients that write and read, and whose history is checked.',
-    object(workloadFields, ['image', 'check', 'write', 'read'])
-  ),
+  workload: described('Clients that write and read, and whose history is checked.', {
+    ...object(workloadFields, ['image', 'check']),
+    oneOf: [{ required: ['client'] }, { required: ['write', 'read'] }]
+  }),
   always: described('Conditions that must hold from the first step to the end.', list(condition({ name }), assertionsMax)),
   steps: ref('steps'),
   eventually: described('Conditions that must hold after healing.', list(condition({ name, within }), assertionsMax))

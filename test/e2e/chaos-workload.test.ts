@@ -70,3 +70,51 @@ t.test('containers that run no commands give no verdict', options, async t => {
   t.match(await run(), { code: 2, stderr: /simulated\s+containers/ })
   t.match(await run('--sim'), { code: 2, stderr: /remove\s+--sim/ })
 })
+
+t.test('only the clients of an isolated node keep its Services, even after it has lost their endpoints', options, async t => {
+  const directory = t.testdir({
+    'x.yaml': `${base.replace('spec: { selector', 'spec: { clusterIP: None, selector')}
+cluster: { nodes: 2, stores: 1, nodeGrace: 4s }
+probes: [{ call: pod/db-0, command: redis-cli -h db ping, longestOutage: { atLeast: 4s } }]
+steps:
+  - fault: { action: partition, targets: [{ nodeOf: service/db }] }
+  - wait: { get: pod/db-0, condition: Ready=False }
+  - { wait: { failover: true }, within: 4s }
+  - { wait: { writes: 10 }, within: 20s }`
+  })
+  const { code, stdout } = await runNode([command, 'chaos', 'run', `${directory}/x.yaml`, '--history', directory])
+  t.equal(code, 0, stdout)
+  t.match(stdout, /no failover happened within 4.0s.*no failover happened during the partition/s)
+  t.match(JSON.parse(readFileSync(`${directory}/x.json`, 'utf8')), [{ index: 0, time: 0, type: 'invoke', f: 'add' }, { type: 'ok' }])
+})
+
+t.test('a long-lived client that hangs or dies is restarted, and one that prints garbage prevents a pass', options, async t => {
+  const cluster = await TestCluster.up({ args: ['--nodes', '1', '--stores', '1'] })
+  t.teardown(() => cluster.end())
+  const client = `while read -r line; do
+  value=\${line#*value?:}; value=\${value%%,*}
+  case $value in
+    null) echo "{\\"type\\":\\"ok\\",\\"value\\":[$(redis-cli -h db smembers values | tr '\\n' , | sed 's/,$//')]}" ;;
+    *015) eval "$MISTAKE" ;;
+    *) redis-cli -h db sadd values $value >&2 && echo '{"type":"ok"}' ;;
+  esac
+done`
+  const mistakes = [
+    ['sleep 1000', 0, /1 indeterminate\s+1 failed: it reached its `timeout`/],
+    ['echo crash >&2; exit 3', 0, /1 indeterminate\s+1 failed: the client exited with 3: crash/],
+    ['echo hello', 2, /printed `hello`, which is not one line of JSON/],
+    [`echo '{"type":"ok"}'`, 1, /1 of \d+ acknowledged writes was lost/]
+  ] as const
+  const fileOf = mistake =>
+    `${base.replace(/ {2}env: .*\n.*\n.*\n/, '')}  files: [client.sh]\n  client: sh client.sh\n  env: ${JSON.stringify({ MISTAKE: mistake })}\nsteps: [{ wait: { writes: 60 } }]`
+  const directory = t.testdir({
+    'client.sh': client,
+    ...Object.fromEntries(mistakes.map(([mistake], index) => [`${index}.yaml`, fileOf(mistake)]))
+  })
+  for (const [index, [mistake, code, stdout]] of mistakes.entries())
+    t.match(
+      await runNode([command, 'chaos', 'run', `${directory}/${index}.yaml`, '--data-dir', cluster.dataDir, '--out', directory]),
+      { code, stdout },
+      mistake
+    )
+})

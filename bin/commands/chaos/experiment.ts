@@ -41,10 +41,12 @@ export interface ExperimentOptions extends CommonOptions {
   readonly html?: string
   readonly junit?: string
   readonly trace?: string
+  readonly history?: string
 }
 
 interface RunContext extends JudgeOptions {
   readonly folder: string
+  readonly history: string | undefined
   readonly seed: number
   readonly signal: AbortSignal
   onProgress(activity: string): void
@@ -62,12 +64,15 @@ export async function runExperiment(file: string, options: ExperimentOptions): P
     for (const output of [options.html, options.junit, options.trace]) if (output !== undefined) truncateOutput(output, file)
     const acceptedIds = readAcceptedIds(options)
     const experiment = readExperimentFile(file, createReader(options))
+    if (options.history !== undefined && experiment.workload === undefined)
+      throw new ExperimentError('--history saves the operations of a `workload`, and this experiment has none')
     seed = options.seed ?? experiment.seed ?? seedDefault
     const run = options.sim === true || experiment.simulator !== undefined ? executeInSimulator : executeOnThreads
     report = await run({ ...experiment, recordsTimeline: true }, options, {
       acceptedIds,
       replay: replayCommand(),
       folder: path.join(outFolderOf(options), experimentName(file).replace(/^\.*$/, 'experiment')),
+      history: options.history,
       seed,
       signal,
       onProgress: activity => progress.update(activity)

@@ -87,7 +87,7 @@ const addScenarioOptions = (command: Command): Command =>
     .option('--patches', 'try a patch for each finding; this is the default without --workload and --runtime runc')
     .option('--no-patches', 'do not try patches')
     .addOption(new Option('--default-storage-class <name>', 'the scenarios’ default StorageClass').choices(['standard', 'faulty']))
-    .option('--jobs <n>', 'number of scenarios to run at once; default: based on cores and memory', integerParser(1, jobsMax))
+    .option('--jobs <n>', 'number of scenarios to run at once; default: based on idle cores and memory', integerParser(1, jobsMax))
 
 export const define = (command: Command): void =>
   void addScenarioOptions(command)
@@ -101,7 +101,6 @@ export const define = (command: Command): void =>
       `comma-separated faults to inject: ${catalogueNamesOf(liveFaultKinds).join(', ')}; default: all but terminate`,
       parseFaultKinds
     )
-    .option('--history <directory>', 'where to save the request history; default: saved only if a guarantee is violated', parseFilePath)
     .optionsGroup('Manifests and experiments:')
     .option(
       '--sim',
@@ -127,12 +126,17 @@ export const define = (command: Command): void =>
     .addOption(acceptOption())
     .addOption(writeAcceptOption())
     .option('--out <directory>', 'where a failure leaves its logs, events, history and trace; default: .kabuki/chaos', parseFilePath)
+    .option(
+      '--history <directory>',
+      'where to save the history of --check or a workload; default: saved only after a failure',
+      parseFilePath
+    )
     .addOption(new Option('--keep', 'leave the cluster running; of several, the first that does not pass').conflicts('sim'))
     .addOption(outputOption())
     .helpOption('-h, --help', 'show this help')
     .action((files: readonly string[], options: ChaosRunOptions & ScenarioOptions) => run(command, files, options))
 
-const fileOptions = ['html', 'junit', 'values', 'sim']
+const fileOptions = ['html', 'junit', 'values', 'sim', 'history']
 /** Each kind of run rejects the options that only the other kinds list. */
 const optionsByKind = {
   random: ['for', 'check', 'faults', 'probe', 'history', 'dataDir'],

@@ -2,8 +2,8 @@
 
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
-import { readWorkloadFile, renderHtmlReport, seedDefault } from '../../../lib/chaos/experiment/index.js'
-import { readApplication, readSmallFile, runScenarios, traceFileIn } from '../../../lib/chaos/runner/index.js'
+import { renderHtmlReport, seedDefault } from '../../../lib/chaos/experiment/index.js'
+import { loadWorkload, readApplication, runScenarios, traceFileIn } from '../../../lib/chaos/runner/index.js'
 import {
   formatScenariosJunit,
   imagesOf,
@@ -120,7 +120,7 @@ function optionThatNeedsThreads({
 
 function settingsOf(options: ScenarioOptions, host: ScenarioSettings['host']): ScenarioSettings {
   const { runtime = 'stand-in', nodes, defaultStorageClass, faultMs, seed = seedDefault, probe: probes = [] } = options
-  const workload = options.workload === undefined ? undefined : readWorkloadFile(options.workload, readSmallFile(options.workload))
+  const workload = options.workload === undefined ? undefined : loadWorkload(options.workload)
   return {
     runtime,
     host,
@@ -142,12 +142,14 @@ async function execute(
   options: ScenarioOptions,
   reporting: Pick<Parameters<typeof runScenarios>[0], 'acceptedIds' | 'onProgress' | 'onFinding'>
 ): Promise<ScenariosOutcome> {
-  const { namespace, jobs, save, keep, scenarios: selected = scenarios } = options
+  const { namespace, jobs, save, history, keep, scenarios: selected = scenarios } = options
   const [obstacle, wantsSimulator] = [optionThatNeedsThreads(options), options.sim === true || options.listenAfter !== undefined]
   if (wantsSimulator && obstacle !== undefined)
     throw new Error(
       `${obstacle} needs a cluster on threads, and ${options.sim ? '--sim' : '--listen-after'} needs the simulator: remove one`
     )
+  if (history !== undefined && options.workload === undefined)
+    throw new Error('--history saves the operations of a workload: add --workload')
   const isSimulated = (image: string): boolean => options.runtime !== 'runc' && !resolveImage(String(image), [], 'refuse').ok
   const manifests = readApplication(sources, createReader(options))
   const mayUseSimulator = obstacle === undefined
@@ -155,7 +157,19 @@ async function execute(
   const settings = settingsOf(options, usesSimulator ? 'simulator' : 'threads')
   const { signal: interruption } = new Interruption()
   return runScenarios({
-    ...{ ...reporting, manifests, namespace, settings, mayUseSimulator, selected, jobs, save, isSimulated, out: outFolderOf(options) },
+    ...{
+      ...reporting,
+      manifests,
+      namespace,
+      settings,
+      mayUseSimulator,
+      selected,
+      jobs,
+      save,
+      history,
+      isSimulated,
+      out: outFolderOf(options)
+    },
     triesPatches: options.patches ?? (settings.runtime !== 'runc' && settings.workload === undefined),
     signal: interruption,
     startSimulator: () => loadSimulatorHost().then(({ SimulatorHost }) => new SimulatorHost(interruption, jobs)),
@@ -168,7 +182,9 @@ async function execute(
 
 function printReport(title: string, report: ScenariosReport, { output, html, junit, save }: ScenarioOptions): void {
   const runs = report.scenarios.map(scenario => scenario.report)
-  const called = [...new Set(runs.flatMap(({ probes }) => probes.map(({ name }) => name)))]
+  const called = [
+    ...new Set(runs.flatMap(({ probes, workload }) => [...(workload ? ["the workload's writes"] : []), ...probes.map(({ name }) => name)]))
+  ]
   const summary = [
     ...(called.length === 0 ? [] : [wrapText(`Called ${firstNames(called, calledNamesMax)}`, reportWidth)]),
     ...(runs.length === 0 ? [] : [formatTable(...scenariosTable(report))]),

@@ -5,6 +5,7 @@ import type { Fault, FaultList, FaultTopology, Injected, TopologyQuery } from '.
 import type { ApiResult, WatchEvent } from '../../kubernetes/client/index.js'
 import type { Pod } from '../../kubernetes/kinds/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
+import type { ClientBatch, ClientBatchResult } from '../clients/index.js'
 import type { Probe, ProbeCallResult } from '../probe/index.js'
 
 export interface ExperimentHost {
@@ -29,6 +30,8 @@ export interface ExperimentHost {
   run?(command: string): RunningCommand
   /** Runs a command in a container, without using the API or the network. This is absent if containers run no programs. */
   exec?(command: ContainerCommand): PendingResult<ContainerCommandResult>
+  /** Has a long-lived process in a container perform operations. This is present if `exec` is. */
+  perform?(batch: ClientBatch): PendingResult<ClientBatchResult>
 }
 
 export interface ContainerCommand {

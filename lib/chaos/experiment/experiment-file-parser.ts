@@ -8,20 +8,28 @@ import { lineNumbersByPath, readSettings } from '../../kubernetes/yaml/index.js'
 import { describeSyntaxError } from '../../manifests/index.js'
 import { readCluster } from './cluster-field-parser.js'
 import { readCondition } from './expected-condition.js'
-import { assertionsMax, type Experiment, type ExperimentAssertion, ExperimentError, probesMax, withinMsDefault } from './experiment.js'
+import {
+  assertionsMax,
+  type Experiment,
+  type ExperimentAssertion,
+  ExperimentError,
+  objectsMax,
+  probesMax,
+  withinMsDefault
+} from './experiment.js'
 import { readProbeWithBounds } from './probe-parser.js'
 import { type FileLoader, StepReader } from './step-parser.js'
 import { readDuration, readMapList } from './value-parsers.js'
-import { readWorkload } from './workload/workload-parser.js'
+import { readWorkload, type TextLoader } from './workload/workload-parser.js'
 
 const problemsShownMax = 10
 
 /** Parses and validates an experiment. Throws an `ExperimentError` if it is invalid. */
-export function readExperiment(file: string, text: string, load: FileLoader): Experiment {
+export function readExperiment(file: string, text: string, load: FileLoader, loadText?: TextLoader): Experiment {
   const fields = new ConfigReader(parseDocument(file, text))
   const lines = lineNumbersByPath(text)
   const lineOf = (path: string): number => nearestLine(lines, path)
-  const reader = new StepReader(load, fields.names.includes('workload'))
+  const reader = new StepReader(load, fields.names)
   const experiment: Experiment = {
     file,
     question: fields.text('question').trim(),
@@ -31,9 +39,10 @@ export function readExperiment(file: string, text: string, load: FileLoader): Ex
     simulator: fields.has('simulator') ? readSimulator(fields.map('simulator')) : undefined,
     manifests: reader.manifests(fields, 'manifests'),
     readyWithinMs: readDuration(fields, 'readyWithin') ?? withinMsDefault,
+    ready: readMapList(fields, 'ready', objectsMax).map(readAssertion),
     diagnose: fields.flag('diagnose', false),
     probes: readMapList(fields, 'probes', probesMax).map(readProbeWithBounds),
-    workload: fields.has('workload') || fields.names.includes('workload') ? readWorkload(fields.map('workload')) : undefined,
+    workload: fields.has('workload') || fields.names.includes('workload') ? readWorkload(fields.map('workload'), loadText) : undefined,
     always: readMapList(fields, 'always', assertionsMax).map(readAssertion),
     steps: reader.steps(fields, 'steps'),
     eventually: readMapList(fields, 'eventually', assertionsMax).map(assertion => ({
@@ -50,13 +59,13 @@ export function readExperiment(file: string, text: string, load: FileLoader): Ex
   throw invalidFields(file, fields, lineOf)
 }
 
-/** Validates a file that holds a workload's fields, or an experiment that has a `workload`. Returns those fields. */
-export function readWorkloadFile(file: string, text: string): object {
-  const document = parseDocument(file, text, 'a workload must be a map with `image`, `check`, `write` and `read`')
+/** Validates a file that holds a workload's fields, or an experiment that has a `workload`. Returns those fields, with the text of its files. */
+export function readWorkloadFile(file: string, text: string, loadText?: TextLoader): object {
+  const document = parseDocument(file, text, 'a workload must be a map with `image`, `check`, and `client` or `write` and `read`')
   const root = new ConfigReader(document)
-  readWorkload('workload' in document ? root.map('workload') : root)
+  const { files } = readWorkload('workload' in document ? root.map('workload') : root, loadText)
   if (root.faults.length > 0) throw invalidFields(file, root, path => nearestLine(lineNumbersByPath(text), path))
-  return 'workload' in document ? (document.workload as object) : document
+  return { ...('workload' in document ? (document.workload as object) : document), ...(Object.keys(files).length > 0 && { files }) }
 }
 
 function invalidFields(file: string, fields: ConfigReader, lineOf: Experiment['lineOf']): ExperimentError {

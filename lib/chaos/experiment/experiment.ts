@@ -25,6 +25,8 @@ export interface Experiment {
   readonly manifests: readonly Manifest[]
   /** How long each workload of the manifests may take to become healthy. */
   readonly readyWithinMs: number
+  /** What else must hold before the first step, such as that an operator has started its pods. */
+  readonly ready: readonly ExperimentAssertion[]
   /** If true, the run names the causes of failed calls, and fails if the manifests could avoid one. */
   readonly diagnose: boolean
   readonly probes: readonly ProbeWithBounds[]
@@ -78,6 +80,13 @@ export interface ProbeWithBounds extends ExperimentElement {
 export interface DataWorkload extends ExperimentElement {
   readonly image: string
   readonly check: 'set' | 'register'
+  /** The anomalies that do not fail the check. If this is undefined, the check's default applies. */
+  readonly tolerate: readonly string[] | undefined
+  readonly longestOutageMs: Bounds
+  /** The command that starts a long-lived client. Either this is empty, or `write` and `read` are. */
+  readonly client: string
+  /** The text of the files in the clients' working directory, by name. */
+  readonly files: Readonly<Record<string, string>>
   readonly write: string
   readonly read: string
   /** A command that must succeed once before the first write, or an empty string. */
@@ -85,6 +94,8 @@ export interface DataWorkload extends ExperimentElement {
   /** If undefined, there is a client on each node. */
   readonly clients: number | undefined
   readonly everyMs: number
+  /** How often each node reads the whole set during the run. */
+  readonly readEveryMs: number
   readonly timeoutMs: number
   /** How long to retry the commands that must succeed: those before the first step, the search for a target, and the final read. */
   readonly withinMs: number
@@ -103,13 +114,14 @@ export interface TargetCommand {
   readonly index: number
   readonly hits: 'pod' | 'node'
   readonly command: string
-  /** If this is present, there is no command, and the target is the node of the first running pod. */
-  readonly selection?: ObjectSelection
+  /** If this is present, there is no command. It selects pods or a Service, and `index` counts their running pods by name. */
+  readonly selection?: ObjectSelection & { readonly index: number }
 }
 
 export type StepAction =
   | { readonly verb: 'fault'; readonly fault: Fault; readonly targetCommands: readonly TargetCommand[] }
-  | { readonly verb: 'awaitWrites'; readonly count: number; readonly withinMs: number }
+  | { readonly verb: 'awaitWrites' | 'awaitCalls'; readonly count: number; readonly withinMs: number }
+  | { readonly verb: 'awaitFailover'; readonly withinMs: number }
   | { readonly verb: 'sleep'; readonly forMs: number }
   | { readonly verb: 'wait'; readonly condition: ExperimentCondition; readonly withinMs: number }
   | { readonly verb: 'expect'; readonly condition: ExperimentCondition; readonly forMs: number }

@@ -5,6 +5,8 @@ import { formatCount, formatDuration } from '../../runtime/std/index.js'
 import type { DiagnosedCause } from '../diagnosis/index.js'
 import type { ExperimentCheck, ExperimentReport } from './report.js'
 import { isFailedRecovery } from './report.js'
+import { anomalyFindings } from './workload/checks/anomalies.js'
+import type { WorkloadReport } from './workload/workload-report.js'
 
 export interface JudgedReport extends ExperimentReport, Judgement {
   /** True if a finding was withheld, because a disturbance can explain it. */
@@ -23,7 +25,8 @@ export interface JudgeOptions {
 }
 
 /** These follow from where pods ran, or from what was acknowledged. No delay can cause them. */
-const timelessPattern = /^(one-replica|one-node|one-zone|replicas-reset|rollout-stops-all|no-controller|lost-writes|not-linearizable):/
+const timelessPattern =
+  /^(one-replica|one-node|one-zone|replicas-reset|rollout-stops-all|no-controller|\w+-(writes|reads)|failed-writes-applied|never-written-values|not-linearizable):/
 
 const drainCauses = ['budget-blocks-drain', 'drain-stuck']
 const stallCauses = ['rollout-stuck', 'never-recovers', 'webhook-blocks-pods']
@@ -39,19 +42,23 @@ export const causeFinding = ({ id, subject, text, failedCalls, detail }: Diagnos
   evidence: [failedCalls === 0 ? `seen in ${where}` : `${formatCount(failedCalls, 'failed call')} in ${where}`, ...(detail ? [detail] : [])]
 })
 
+/** Each anomaly is a finding of its own, so that accepting one hides no other. */
+const workloadFindings = ({ observed, check }: WorkloadReport, where: string): Finding[] =>
+  observed
+    .filter(({ isTolerated }) => !isTolerated)
+    .map(({ name, description }) => {
+      const [cause, title] =
+        check === 'register' && name === 'stale' ? ['not-linearizable', 'Reads and writes were not linearizable.'] : anomalyFindings[name]
+      return { id: findingId(cause, where), title, cause, evidence: [`${where}: ${description}`] }
+    })
+
 /** Every failed check gives at least one finding. */
 function findingsOf(check: ExperimentCheck, { file, diagnosis, workload }: ExperimentReport): Finding[] {
   const { group, name, detail, tookMs } = check
   const where = experimentName(file)
   const causes = diagnosis?.causes.filter(({ isAvoidable }) => isAvoidable) ?? []
   if (group === 'diagnosis' && causes.length > 0) return causes.map(cause => causeFinding(cause, where))
-  if (group === 'workload') {
-    const [cause, title] =
-      workload?.check === 'register'
-        ? ['not-linearizable', 'Reads and writes were not linearizable.']
-        : ['lost-writes', 'The data that was read back differs from the writes.']
-    return [{ id: findingId(cause, where), title, cause, evidence: [`${where}: ${detail}`] }]
-  }
+  if (group === 'workload' && workload !== undefined) return workloadFindings(workload, where)
   const isDrain = group === 'step' && name.startsWith('drain ')
   const blockers = causes.filter(({ id }) => (isDrain ? drainCauses : isFailedRecovery(check) ? stallCauses : []).includes(id))
   if (blockers.length > 0) return blockers.map(cause => causeFinding(cause, where))
@@ -74,7 +81,7 @@ export function judgeExperiment(report: ExperimentReport, { acceptedIds, replay,
   const isDisturbed = all.some(isWithheld) || (disturbance !== undefined && report.result === 'error')
   const doubts = [
     ...(isDisturbed ? [`${disturbance}, which can explain ${report.result === 'error' ? 'that' : 'a failed check'}: run it again`] : []),
-    ...(failed.length > 0 && report.workload?.result === 'unknown' ? [`workload: ${report.workload.summary}`] : [])
+    ...(failed.length > 0 && report.workload?.doubt !== undefined ? [`workload: ${report.workload.doubt}`] : [])
   ]
   const judgement = judge(
     all.filter(finding => !isWithheld(finding)),

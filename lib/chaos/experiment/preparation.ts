@@ -51,11 +51,17 @@ export function* prepare(experiment: Experiment, context: ExperimentContext, war
     installation
   )
   yield* checkNames(experiment, context)
+  function* rejectUnready(text: string, path: string): Task<never> {
+    const head = `not ready after ${formatDuration(experiment.readyWithinMs)}: ${text}`
+    throw new ExperimentRunError([head, ...(yield* describeUnhealthyPods(client))].join('\n'), path)
+  }
   for (const manifest of experiment.manifests.filter(({ object }) => awaitedKinds.includes(object.kind) && !isTransientHook({ object }))) {
     const { holds, text } = yield* observer.pollUntil(() => checkReadiness(client, manifest), true, experiment.readyWithinMs)
-    if (holds) continue
-    const head = `not ready after ${formatDuration(experiment.readyWithinMs)}: ${text}`
-    throw new ExperimentRunError([head, ...(yield* describeUnhealthyPods(client))].join('\n'), manifest.path)
+    if (!holds) yield* rejectUnready(text, manifest.path)
+  }
+  for (const { condition, path } of experiment.ready) {
+    const { holds, text } = yield* observer.pollUntil(() => observer.check(condition), true, experiment.readyWithinMs)
+    if (!holds) yield* rejectUnready(text, path)
   }
   // A pod without a readiness probe is ready before it listens, and the nodes' rules follow a moment later.
   if (experiment.simulator !== undefined)

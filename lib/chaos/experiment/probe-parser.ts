@@ -4,8 +4,8 @@ import { ConfigReader } from '../../kubernetes/object/index.js'
 import { readSettings } from '../../kubernetes/yaml/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
 import { type Probe, parsePodProbe, parseServiceProbe, percentiles, probeIntervalMs, probeTimeoutMs } from '../probe/index.js'
-import type { Bounds, ProbeWithBounds } from './experiment.js'
-import { readBounds, readDuration, readPercentage, type ValueReader } from './value-parsers.js'
+import type { ProbeWithBounds } from './experiment.js'
+import { readBoundsAt, readDuration, readPercentage } from './value-parsers.js'
 
 const everyMsMin = 20
 /**
@@ -58,13 +58,6 @@ function readPeriod(fields: ConfigReader, name: string, msMin: number): number |
   if (ms !== undefined && (ms < msMin || ms > periodMsMax))
     fields.fault(name, `must be from ${formatDuration(msMin)} to ${formatDuration(periodMsMax)}`)
   return ms
-}
-
-function readBoundsAt(fields: ConfigReader, name: string, read: ValueReader): Bounds {
-  const boundFields = fields.map(name)
-  const bounds = readBounds(boundFields, read)
-  boundFields.endWithChoices()
-  return bounds
 }
 
 function readLatency(fields: ConfigReader, timeoutMs: number): ProbeWithBounds['latencyMs'] {

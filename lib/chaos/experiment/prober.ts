@@ -43,6 +43,7 @@ export class ExperimentProber {
   readonly samples: SampleRecorder
   /** A diagnosis sets this to an empty list, which then collects the failed calls. */
   failedCalls: Omit<FailedServiceCall, 'probe' | 'service'>[] | undefined
+  successesInARow = 0
   readonly #host: ExperimentHost
   readonly #activeDisruptions = new Map<Disruption, (endedMs: number) => void>()
   /** How many of the disruptions have been recorded in the statistics. */
@@ -135,6 +136,7 @@ export class ExperimentProber {
         [first] = pendingCalls
       ) {
         this.stats.recordCall(first.atMs, first.response)
+        this.successesInARow = first.response.isAnswered ? this.successesInARow + 1 : 0
         pendingCalls.shift()
       }
     }

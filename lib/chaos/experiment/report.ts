@@ -2,13 +2,13 @@
 
 import { warningLine } from '../../faults/index.js'
 import { acceptedLines, type Judgement, unwrappedFieldLines, type Verdict } from '../../findings/index.js'
-import { formatCount, formatDuration, wrapText } from '../../runtime/std/index.js'
+import { formatDuration, wrapText } from '../../runtime/std/index.js'
 import { formatProbeReport, type ProbeReport } from '../probe/index.js'
 import type { ExperimentDiagnosis } from './diagnosis-recorder.js'
 import type { ProbeWithBounds } from './experiment.js'
 import type { Timeline } from './timeline.js'
 import { formatBounds, isBounded, isWithin } from './value-parsers.js'
-import type { WorkloadReport } from './workload/check-history.js'
+import { type WorkloadReport, workloadLines } from './workload/workload-report.js'
 
 export interface ExperimentReport {
   /** `error` means that there is no verdict; `errors` says why. */
@@ -137,18 +137,6 @@ export function reportLines(report: ExperimentReport & Partial<Judgement> & { re
     ...(references.length === 0 ? [] : ['', ...references]),
     '',
     `${verdict} after ${formatDuration(report.tookMs)} ${where}`
-  ]
-}
-
-function workloadLines({ check, nodes, writes, reads, failures }: WorkloadReport, width: number): string[] {
-  return [
-    `writes from ${formatCount(nodes.length, 'node')}: ${writes.acknowledged} acknowledged, ${writes.indeterminate} indeterminate`,
-    ...(check === 'register' ? [`reads: ${reads.succeeded} succeeded, ${reads.failed} failed`] : []),
-    ...failures.flatMap(({ reason, count }) =>
-      wrapText(`${count} failed: ${reason}`, width - 4)
-        .split('\n')
-        .map((line, index) => `${index === 0 ? '  ' : '    '}${line}`)
-    )
   ]
 }
 

@@ -86,7 +86,14 @@ export class ExperimentRun {
     const observer = new ConditionObserver(host, client)
     const probers = experiment.probes.map(probe => new ExperimentProber(host, probe, experiment))
     const workload = experiment.workload && new WorkloadRunner(host, client, experiment.workload)
-    this.#context = { host, objects: client, observer, executor: new StepExecutor(host, client, observer, workload), probers, workload }
+    this.#context = {
+      host,
+      objects: client,
+      observer,
+      executor: new StepExecutor(host, client, observer, workload, probers),
+      probers,
+      workload
+    }
     this.#recorder = experiment.diagnose ? new DiagnosisRecorder(this.#context) : undefined
     this.#experiment = experiment
     this.#health = new HealthCheck(host, client)

@@ -7,8 +7,10 @@ import { assert, formatDuration, unreachable } from '../../runtime/std/index.js'
 import { describeApiError, type ExperimentApiClient, selectAll } from './api-client.js'
 import { awaitResult, type ExperimentHost, ExperimentRunError, type PendingResult, sleep, type Task } from './cluster-interface.js'
 import type { ConditionObserver } from './condition-observer.js'
-import type { ConditionResult, ObjectSelection } from './expected-condition.js'
+import type { ConditionResult } from './expected-condition.js'
 import type { ActionStep, Manifest } from './experiment.js'
+import type { ExperimentProber } from './prober.js'
+import { resolveSelection } from './selected-pods.js'
 import type { FaultPeriod } from './timeline.js'
 import { resolveTargetCommand } from './workload/target-command.js'
 import type { WorkloadRunner } from './workload/workload-runner.js'
@@ -32,12 +34,25 @@ export interface StepPeriod extends FaultPeriod {
 
 /** A drain that takes long retries as rarely as kubectl does. */
 const evictEveryMs = { first: 500, step: 100, max: 5_000 }
+const failoverWrites = 5
+/** Writes from before a fault may be reported for this long. */
+const faultStartMs = 1_000
 const uncordonTimeoutMs = 30_000
 const passed = (text = ''): ConditionResult => ({ holds: true, text })
 const toConditionResult = (response: ApiResult<unknown>): ConditionResult =>
   response.ok ? passed() : { holds: false, text: describeApiError(response.error) }
 
 const isPowerLoss = (fault: Fault): boolean => fault.action === 'kill' && fault.power === true
+
+/** Returns the nodes or pods that the clients on other nodes can no longer use, if the fault takes any away. */
+function lostSideOf({ action, targets: [first = '', second] }: Fault, hit: readonly string[]): readonly string[] | undefined {
+  if (!['partition', 'cut', 'kill', 'pause', 'shutdown', 'terminate'].includes(action)) return undefined
+  const lost =
+    second === undefined
+      ? hit.filter(name => /^pod\/|^(?!control-)[^/]+$/.test(name))
+      : first.split(',').filter(name => /^[\w-]+$/.test(name))
+  return lost.length === 0 ? undefined : lost
+}
 
 function describeInjection(fault: Fault, targets: readonly string[]): string {
   if (isPowerLoss(fault)) return `the power loss of ${targets[0]}`
@@ -53,13 +68,21 @@ export class StepExecutor {
   readonly #client: ExperimentApiClient
   readonly #observer: ConditionObserver
   readonly #workload: WorkloadRunner | undefined
+  readonly #probers: readonly ExperimentProber[]
   /** The finished steps that changed the cluster without a fault, on the host's clock. */
   readonly #changes: StepPeriod[] = []
   readonly #clockAdvances: { readonly atMs: number; readonly byMs: number }[] = []
   readonly #cordoned = new Set<string>()
   #endedFaults: readonly FaultRecord[] = []
 
-  constructor(host: ExperimentHost, client: ExperimentApiClient, observer: ConditionObserver, workload?: WorkloadRunner) {
+  constructor(
+    host: ExperimentHost,
+    client: ExperimentApiClient,
+    observer: ConditionObserver,
+    workload?: WorkloadRunner,
+    probers: readonly ExperimentProber[] = []
+  ) {
+    this.#probers = probers
     this.#workload = workload
     this.#host = host
     this.#client = client
@@ -90,7 +113,11 @@ export class StepExecutor {
       const lastedMs = record?.endedMs === undefined ? (step.fault.forMs ?? 0) : record.endedMs - record.sinceMs
       const isIsolation = ['partition', 'cut'].includes(step.fault.action) && step.fault.targets.length === 1
       const { targets } = response.value
-      const traits = { isPowerLoss: isPowerLoss(step.fault), ...(isIsolation && { isolated: targets }) }
+      const traits = {
+        isPowerLoss: isPowerLoss(step.fault),
+        lost: lostSideOf(step.fault, targets),
+        ...(isIsolation && { isolated: targets })
+      }
       return [{ step, targets, description, atMs, untilMs: atMs + lastedMs, ...traits }]
     })
     return [...faults, ...this.#changes.map(change => ({ ...change, isOtherStep: true }))]
@@ -107,7 +134,7 @@ export class StepExecutor {
     if (step.verb === 'drain' || step.verb === 'delete') this.disruptions.push(disruption)
     const result = yield* this.#execute(step)
     disruption.isFinished = true
-    if (['sleep', 'wait', 'awaitWrites', 'expect'].includes(step.verb)) return result
+    if (['sleep', 'wait', 'awaitWrites', 'awaitCalls', 'awaitFailover', 'expect'].includes(step.verb)) return result
     this.lastActionMs = this.#host.nowMs()
     if (step.verb !== 'fault' && step.verb !== 'clock')
       this.#changes.push({
@@ -128,6 +155,10 @@ export class StepExecutor {
         return yield* this.#inject(step)
       case 'awaitWrites':
         return yield* this.#requireWorkload().awaitWrites(step.count, step.withinMs)
+      case 'awaitCalls':
+        return yield* this.#awaitCalls(step.count, step.withinMs)
+      case 'awaitFailover':
+        return yield* this.#awaitFailover(step.withinMs)
       case 'sleep':
         yield* sleep(host, step.forMs)
         return passed()
@@ -164,7 +195,7 @@ export class StepExecutor {
     for (const command of step.targetCommands) {
       const { target, description } = yield* command.selection === undefined
         ? resolveTargetCommand(this.#requireWorkload().context, this.#client, command)
-        : this.#findNodeOf(command.selection)
+        : resolveSelection(this.#host, this.#client, command.selection, command.hits)
       targets[command.index] = target
       descriptions[command.index] = description
     }
@@ -181,12 +212,23 @@ export class StepExecutor {
     )
   }
 
-  *#findNodeOf(selection: ObjectSelection): Task<{ readonly target: string; readonly description: string }> {
-    const list = yield* this.#client.list(selection)
-    const pod = list.ok ? list.value.items.find(({ status }) => status?.phase === 'Running') : undefined
-    if (pod === undefined)
-      throw new ExperimentRunError(list.ok ? 'it selects no running pod' : describeApiError(list.error), selection.path)
-    return { target: pod.spec.nodeName, description: `${pod.metadata.name}'s node ${pod.spec.nodeName}` }
+  /** Clients on the lost side do not count, because the old primary may still acknowledge their writes. */
+  *#awaitFailover(withinMs: number): Task<ConditionResult> {
+    const latest = this.injections.map(({ step, response }) => lostSideOf(step.fault, response.value?.targets ?? [])).findLast(Boolean)
+    const [workload, deadlineMs] = [this.#requireWorkload(), this.#host.nowMs() + withinMs]
+    yield* sleep(this.#host, Math.min(withinMs, faultStartMs))
+    const { holds } = yield* workload.awaitWrites(failoverWrites, deadlineMs - this.#host.nowMs(), latest)
+    return passed(holds ? '' : `no failover happened within ${formatDuration(withinMs)}`)
+  }
+
+  *#awaitCalls(count: number, withinMs: number): Task<ConditionResult> {
+    for (const prober of this.#probers) prober.successesInARow = 0
+    for (const deadlineMs = this.#host.nowMs() + withinMs; ; yield) {
+      const failing = this.#probers.find(({ successesInARow }) => successesInARow < count)
+      if (failing === undefined) return passed()
+      if (this.#host.nowMs() >= deadlineMs)
+        return { holds: false, text: `${failing.probe.name} did not recover within ${formatDuration(withinMs)}` }
+    }
   }
 
   *#apply(manifests: readonly Manifest[]): Task<ConditionResult> {

@@ -39,12 +39,13 @@ type Verb = (typeof verbs)[number]
 
 export class StepReader {
   readonly #load: FileLoader
-  readonly #hasWorkload: boolean
+  /** The names of the experiment's own fields. */
+  readonly #sections: readonly string[]
   #stepCount = 0
   #objectCount = 0
 
-  constructor(load: FileLoader, hasWorkload: boolean) {
-    this.#hasWorkload = hasWorkload
+  constructor(load: FileLoader, sections: readonly string[]) {
+    this.#sections = sections
     this.#load = load
   }
 
@@ -76,10 +77,10 @@ export class StepReader {
     const within = (): number => readDuration(fields, 'within') ?? withinMsDefault
     switch (verb) {
       case 'fault':
-        return readFaultAction(fields, this.#hasWorkload)
+        return readFaultAction(fields, this.#sections.includes('workload'))
       case 'wait':
-        if (isMap(fields.raw(verb)) && fields.map(verb).has('writes'))
-          return { verb: 'awaitWrites', count: readWriteCount(fields.map(verb), this.#hasWorkload), withinMs: within() }
+        if (isMap(fields.raw(verb)) && fields.map(verb).names.some(name => awaitedSections.has(name)))
+          return readTrafficWait(fields.map(verb), this.#sections, within())
         if (isMap(fields.raw(verb))) return { verb, condition: readConditionAt(fields, verb), withinMs: within() }
         return { verb: 'sleep', forMs: readDuration(fields, verb) ?? 0 }
       case 'expect':
@@ -136,25 +137,34 @@ export class StepReader {
   }
 }
 
-function readWriteCount(fields: ConfigReader, hasWorkload: boolean): number {
-  if (!hasWorkload) fields.fault('writes', 'counts the writes of a `workload`, and this experiment has none')
-  const count = fields.whole('writes', 1, { min: 1 })
+/** What a step can wait for besides time and conditions, and the field of the experiment that it needs. */
+const awaitedSections = new Map(Object.entries({ writes: 'workload', failover: 'workload', calls: 'probes' }))
+
+function readTrafficWait(fields: ConfigReader, sections: readonly string[], withinMs: number): StepAction {
+  const [name, section] = [...awaitedSections].find(([key]) => fields.names.includes(key)) as [string, string]
+  if (!sections.includes(section)) fields.fault(name, `needs the field \`${section}\`, and this experiment has none`)
+  if (name === 'failover' ? fields.raw(name) !== true : !fields.has(name))
+    fields.fault(name, name === 'failover' ? 'must be true' : 'has no value')
   fields.endWithChoices()
-  return count
+  if (name === 'failover') return { verb: 'awaitFailover', withinMs }
+  return { verb: name === 'writes' ? 'awaitWrites' : 'awaitCalls', count: fields.whole(name, 1, { min: 1 }), withinMs }
 }
 
 /** These stand for a command's result while the rest of the fault is validated. */
 const targetPlaceholders = { pod: 'pod/POD', node: 'NODE' }
 
 function readTargetCommand(fields: ConfigReader, index: number, hasWorkload: boolean): TargetCommand {
-  if (fields.has('nodeOf')) {
-    const selection = readSelection(fields, 'nodeOf')
-    if (!/^po(ds?)?$/.test(selection.resource)) fields.fault('nodeOf', 'must be pod/NAME, or pods with a `selector`')
+  for (const hits of ['node', 'pod'] as const) {
+    if (!fields.has(`${hits}Of`)) continue
+    const selection = { ...readSelection(fields, `${hits}Of`), index: fields.whole('index', 0, { min: 0 }) }
+    const isService = /^(svc|services?)$/.test(selection.resource) && selection.name !== undefined && selection.selector === ''
+    if (!isService && !/^po(ds?)?$/.test(selection.resource))
+      fields.fault(`${hits}Of`, 'must be pod/NAME, service/NAME, or pods with a `selector`')
     fields.endWithChoices()
-    return { path: selection.path, index, hits: 'node', command: '', selection }
+    return { path: selection.path, index, hits, command: '', selection: { ...selection, resource: isService ? 'services' : 'pods' } }
   }
   const [hasPod, hasNode] = [fields.has('podFrom'), fields.has('nodeFrom')]
-  if (hasPod === hasNode) fields.fault('', 'must be a name, or have exactly one of podFrom, nodeFrom and nodeOf')
+  if (hasPod === hasNode) fields.fault('', 'must be a name, or have exactly one of podFrom, nodeFrom, podOf and nodeOf')
   else if (!hasWorkload) fields.fault('', 'its command runs in a client pod of a `workload`, and this experiment has none')
   fields.endWithChoices()
   const hits = hasPod ? 'pod' : 'node'
@@ -174,7 +184,7 @@ function readFaultAction(fields: ConfigReader, hasWorkload: boolean): StepAction
   try {
     const fault = readFault(targetCommands.length === 0 ? raw : { ...(raw as object), targets })
     if (fault.action === 'kill' && fault.power === true && targetCommands[0]?.hits === 'pod')
-      fields.fault('fault.targets[0]', 'a pod has no power of its own: use nodeFrom')
+      fields.fault('fault.targets[0]', 'a pod has no power of its own: use nodeFrom or nodeOf')
     return { verb: 'fault', fault, targetCommands }
   } catch (error) {
     if (!(error instanceof FaultError)) throw error
@@ -216,6 +226,10 @@ function formatAction(action: StepAction): string {
       return formatFault(action.fault)
     case 'awaitWrites':
       return `wait for ${formatCount(action.count, 'acknowledged write')}`
+    case 'awaitCalls':
+      return `wait for ${formatCount(action.count, 'successful call')} in a row`
+    case 'awaitFailover':
+      return 'wait for a failover'
     case 'sleep':
       return `wait ${formatDuration(action.forMs)}`
     case 'wait':

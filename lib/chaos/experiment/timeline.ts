@@ -20,6 +20,8 @@ export interface FaultPeriod {
   readonly isPowerLoss?: boolean
   /** The machines or pods that the fault cut off from all others. */
   readonly isolated?: readonly string[]
+  /** The nodes or pods that the application has to do without. */
+  readonly lost?: readonly string[] | undefined
 }
 
 export interface TimelineSeries {

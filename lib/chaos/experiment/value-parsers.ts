@@ -41,6 +41,13 @@ export function readBounds(fields: ConfigReader, read: ValueReader): Bounds {
   return { atLeast, atMost }
 }
 
+export function readBoundsAt(fields: ConfigReader, name: string, read: ValueReader): Bounds {
+  const boundFields = fields.map(name)
+  const bounds = readBounds(boundFields, read)
+  boundFields.endWithChoices()
+  return bounds
+}
+
 export const isBounded = ({ atLeast, atMost }: Bounds): boolean => atLeast !== undefined || atMost !== undefined
 
 export const isWithin = (value: number, { atLeast = value, atMost = value }: Bounds): boolean => value >= atLeast && value <= atMost

@@ -1,21 +1,45 @@
 // Writes what one needs to debug a run: the containers' logs, the events, the history and the trace. The files are
 // private and bounded, and omit the values of Secrets.
 
-import { rmSync } from 'node:fs'
+import { appendFileSync, rmSync } from 'node:fs'
 import * as path from 'node:path'
 import { gzipSync } from 'node:zlib'
 import type { SecretFilter } from '../../findings/index.js'
 import { writePrivateFile } from '../../findings/node/index.js'
 import type { Event } from '../../kubernetes/kinds/index.js'
 import { toPrintable, toPrintableLine } from '../../runtime/std/index.js'
-import type { ExperimentReport } from '../experiment/index.js'
+import { type ExperimentReport, toJepsenHistory } from '../experiment/index.js'
 import type { ContainerLog } from './log-collector.js'
 
 /** The limit for all logs together, and for each other file before compression. */
 const debugBytesMax = 64 << 20
-const names = { logs: 'container-logs', events: 'events.txt', history: 'history.jsonl', trace: 'run.trace.gz' }
+const names = {
+  logs: 'container-logs',
+  events: 'events.txt',
+  history: 'history.jsonl',
+  operations: 'workload-history.json',
+  trace: 'run.trace.gz'
+}
 
 export const traceFileIn = (folder: string): string => path.join(folder, names.trace)
+
+const chunkLength = 1 << 20
+
+/** Writes a JSON array with one operation on each line, and returns warnings. It is never cut short, because checkers need all of it. */
+export function writeWorkloadHistory(file: string, { timeline, workload }: ExperimentReport, secrets: SecretFilter): string[] {
+  if (timeline === undefined || workload === undefined) return []
+  const reason = writePrivateFile(file, '[')
+  let [chunk, separator] = ['', '']
+  for (const operation of toJepsenHistory(timeline, workload, text => secrets.text(text))) {
+    chunk += `${separator}\n${JSON.stringify(operation)}`
+    separator = ','
+    if (chunk.length < chunkLength) continue
+    appendFileSync(file, chunk)
+    chunk = ''
+  }
+  appendFileSync(file, `${chunk}\n]\n`)
+  return reason === undefined ? [] : [`other users may be able to read ${file}: ${reason}`]
+}
 
 export class DebugFiles {
   /** Says what is missing from the files. */
@@ -52,12 +76,13 @@ export class DebugFiles {
     this.#write(names.events, this.#joinWithinLimit(names.events, lines.sort()))
   }
 
-  writeHistory({ timeline, checks, probes }: ExperimentReport): void {
+  writeHistory(report: ExperimentReport): void {
+    const { timeline, checks, probes } = report
+    for (const warning of writeWorkloadHistory(path.join(this.#folder, names.operations), report, this.#secrets)) this.warnings.add(warning)
     const calls = timeline?.series.filter(series => probes.some(({ name }) => name === series.name)) ?? []
     const records = [
       ...checks.filter(({ result }) => result !== 'skipped').map(check => ({ what: 'check', ...check })),
       ...(timeline?.faults.map(({ atMs, untilMs, description }) => ({ what: 'fault', atMs, untilMs, description })) ?? []),
-      ...(timeline?.operations.map(operation => ({ what: 'operation', atMs: operation.invokedMs, ...operation })) ?? []),
       ...calls.flatMap(({ name, samples }) => samples.map(sample => ({ what: 'call', probe: name, ...sample })))
     ]
     const lines = records.sort((a, b) => a.atMs - b.atMs).map(record => this.#secrets.json(record))

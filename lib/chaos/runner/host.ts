@@ -101,6 +101,7 @@ function createHost(connections: readonly ApiConnection[], kubeconfig: string, o
     faults: () => callControl('faults', {}),
     advanceClock: byMs => toPendingResult(advanceClock(byMs)),
     exec: command => callControl('exec', command),
+    perform: batch => callControl('perform', batch),
     probe: probe => callControl('probe', probe),
     ...(directory !== undefined && { run: (command: string) => startCommand(command, directory, kubeconfig) })
   }

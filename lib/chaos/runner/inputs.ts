@@ -5,7 +5,7 @@ import * as path from 'node:path'
 import { isMap } from '../../kubernetes/object/index.js'
 import { type Manifest, parseDocuments, requireObjects } from '../../manifests/index.js'
 import { describeSource, isChart, isKustomization, type ManifestReader, readText } from '../../manifests/node/index.js'
-import { type Experiment, ExperimentError, fileBytesMax, objectsMax, readExperiment } from '../experiment/index.js'
+import { type Experiment, ExperimentError, fileBytesMax, objectsMax, readExperiment, readWorkloadFile } from '../experiment/index.js'
 
 /** Tells manifests from an experiment. Returns undefined for a file that cannot be read. */
 export function holdsManifests(file: string): boolean | undefined {
@@ -31,16 +31,23 @@ export function readApplication(sources: readonly string[], reader: ManifestRead
 }
 
 /** Reads the text of an experiment or a workload. */
-export function readSmallFile(file: string): string {
+function readSmallFile(file: string): string {
   const stats = statSync(file)
   if (!stats.isFile()) throw new ExperimentError(`${file} is ${stats.isDirectory() ? 'a directory, not a' : 'not a regular'} file`)
   if (stats.size > fileBytesMax) throw new ExperimentError(`${file} is larger than ${fileBytesMax >> 20} MiB, the limit for such files`)
   return readText(file)
 }
 
+const loaderBeside =
+  (file: string) =>
+  (name: string): string =>
+    readSmallFile(path.isAbsolute(name) ? name : path.join(path.dirname(file), name))
+
+export const loadWorkload = (file: string): object => readWorkloadFile(file, readSmallFile(file), loaderBeside(file))
+
 export function readExperimentFile(file: string, reader: ManifestReader): Experiment {
   const load = (name: string): Manifest[] => reader.read(name === '-' || path.isAbsolute(name) ? name : path.join(path.dirname(file), name))
-  const experiment = readExperiment(file, readSmallFile(file), load)
+  const experiment = readExperiment(file, readSmallFile(file), load, loaderBeside(file))
   reader.rejectUnusedValues()
   return experiment
 }

@@ -1,6 +1,7 @@
 // Watches a cluster on threads during any kind of chaos run: whether the run was disturbed, and what is needed to debug it.
 
 import { get, type IncomingMessage } from 'node:http'
+import path from 'node:path'
 import { text as readText } from 'node:stream/consumers'
 import { SecretFilter } from '../../findings/index.js'
 import type { ClusterStatus } from '../../kubernetes/health/index.js'
@@ -9,6 +10,7 @@ import type { Manifest } from '../../manifests/index.js'
 import {
   type Experiment,
   type ExperimentReport,
+  experimentName,
   type JudgedReport,
   type JudgeOptions,
   judgeExperiment,
@@ -16,10 +18,11 @@ import {
 } from '../experiment/index.js'
 import { ApiConnection } from './api-connection.js'
 import { readAdminCredentials, toolHeaders } from './credentials.js'
-import { DebugFiles } from './debug-files.js'
+import { DebugFiles, writeWorkloadHistory } from './debug-files.js'
 import { watchForDisturbance } from './disturbance.js'
 import { type LiveExperimentOptions, runOnThreads } from './host.js'
 import { LogCollector } from './log-collector.js'
+import type { ScenarioTask } from './scenario-host.js'
 import { fetchClusterStatus, type TargetCluster } from './target-cluster.js'
 
 export interface RunObserver {
@@ -27,6 +30,8 @@ export interface RunObserver {
   findDisturbance(withinLastMs?: number): Promise<string | undefined>
   /** Writes the debug files. It never rejects, and resolves to warnings about what is missing. */
   save(folder: string, manifests?: readonly Manifest[], report?: ExperimentReport): Promise<string[]>
+  /** Does the same for only the workload's history. */
+  saveHistory(file: string, report: ExperimentReport): Promise<string[]>
 }
 
 const timeoutMs = 30_000
@@ -41,10 +46,7 @@ export async function observeRun<R>(target: TargetCluster, work: (observer: RunO
     const warnings: string[] = []
     try {
       const [secrets, events, pods] = (await listAll(status, ['secrets', 'events', 'pods'])) as [object[], Event[], Pod[]]
-      const files = new DebugFiles(
-        folder,
-        new SecretFilter([...manifests.map(({ object }) => object), ...secrets.map(secret => ({ ...secret, kind: 'Secret' }))])
-      )
+      const files = new DebugFiles(folder, filterOf(secrets, manifests))
       const named = [...events.map(({ involvedObject }) => involvedObject), ...pods.map(({ metadata }) => metadata)]
       await files.writeLogs(logs.read(), new Map(named.map(({ uid, namespace, name }) => [uid, `${namespace}_${name}`])))
       if (logs.dropped > 0) warnings.push(`the ${logs.dropped} oldest logs were left out`)
@@ -60,12 +62,19 @@ export async function observeRun<R>(target: TargetCluster, work: (observer: RunO
     }
     return warnings.map(warning => `debug files: ${warning}`)
   }
+  const saveHistory: RunObserver['saveHistory'] = (file, report) =>
+    listAll(status, ['secrets'])
+      .then(([secrets]) => writeWorkloadHistory(file, report, filterOf(secrets as object[])))
+      .catch((error: Error) => [`${file} could not be written: ${error.message}`])
   try {
-    return await work({ findDisturbance, save })
+    return await work({ findDisturbance, save, saveHistory })
   } finally {
     await logs.close()
   }
 }
+
+const filterOf = (secrets: readonly object[], manifests: readonly Manifest[] = []): SecretFilter =>
+  new SecretFilter([...manifests.map(({ object }) => object), ...secrets.map(secret => ({ ...secret, kind: 'Secret' }))])
 
 async function listAll(status: ClusterStatus, plurals: readonly string[]): Promise<unknown[]> {
   const connection = new ApiConnection(readAdminCredentials(status), 'HTTP/2')
@@ -97,9 +106,9 @@ async function fetchTrace(target: TargetCluster): Promise<string[]> {
 export const runAndJudge = (
   experiment: Experiment,
   target: TargetCluster,
-  options: LiveExperimentOptions & JudgeOptions & { readonly folder: string | undefined }
+  options: LiveExperimentOptions & JudgeOptions & Pick<ScenarioTask, 'folder' | 'history'>
 ): Promise<JudgedReport> =>
-  observeRun(target, async ({ findDisturbance, save }) => {
+  observeRun(target, async ({ findDisturbance, save, saveHistory }) => {
     const plain = await runOnThreads({ ...experiment, recordsTimeline: true }, options)
     const skippedCalls = plain.probes.some(({ warnings }) => warnings.some(warning => warning.includes('machine is too busy')))
     const disturbance =
@@ -107,10 +116,13 @@ export const runAndJudge = (
       (skippedCalls ? 'this machine was too busy (kabuki skipped some calls)' : undefined)
     const isCalmAtEnd = (await findDisturbance(calmMsMin)) === undefined
     const report = judgeExperiment(plain, { ...options, isCalmAtEnd, disturbance: options.signal.aborted ? undefined : disturbance })
-    if (report.result === 'passed' || options.signal.aborted || options.folder === undefined) return report
-    return {
-      ...report,
-      files: options.folder,
-      warnings: [...report.warnings, ...(await save(options.folder, manifestsOf(experiment), report))]
-    }
+    const folder = report.result === 'passed' || options.signal.aborted ? undefined : options.folder
+    const warnings = [
+      ...report.warnings,
+      ...(folder === undefined ? [] : await save(folder, manifestsOf(experiment), report)),
+      ...(options.history === undefined ? [] : await saveHistory(path.join(options.history, `${experimentName(report.file)}.json`), report))
+    ]
+    // The reports of all scenarios stay in memory until the end.
+    const timeline = report.timeline && { timeline: { ...report.timeline, operations: [] } }
+    return { ...report, ...timeline, ...(folder !== undefined && { files: folder }), warnings }
   })

@@ -13,6 +13,8 @@ export interface ScenarioTask extends JudgeOptions {
   readonly manifests: readonly Manifest[]
   /** Where a run that does not pass leaves its debug files. A trial of patches has none, and its cluster is never kept. */
   readonly folder: string | undefined
+  /** The folder for the workload's history, whatever the result. */
+  readonly history?: string | undefined
 }
 
 export interface SurveyTask {

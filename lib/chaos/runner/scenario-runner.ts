@@ -43,6 +43,7 @@ export interface ScenarioRunOptions extends PoolOptions {
   readonly acceptedIds: readonly string[]
   /** The folder for the generated experiments. */
   readonly save: string | undefined
+  readonly history?: string | undefined
   /** Each run that does not pass gets a subfolder here for its debug files. */
   readonly out: string
   startSimulator(): Promise<ScenarioHost>
@@ -121,7 +122,11 @@ async function explainStartup(
 async function test(host: ScenarioHost, application: Application, setup: Setup, options: ScenarioRunOptions): Promise<ScenariosOutcome> {
   const { selected, settings, signal, save, out, onProgress } = options
   const all = selected
-    .toSorted((a, b) => Number(a.isShort === true) - Number(b.isShort === true))
+    .toSorted(
+      (a, b) =>
+        Number(a.isShort === true) - Number(b.isShort === true) ||
+        (settings.workload ? Number(b.hasLongOutages === true) - Number(a.hasLongOutages === true) : 0)
+    )
     .flatMap(scenario => runsOf(scenario, application, settings))
   const tasks = new Map(all.flatMap(run => taskOf(run, application, setup, options).map(task => [run, task])))
   if (tasks.size === 0) throw new Error('the chosen scenarios do not apply to these manifests: remove --scenarios')
@@ -137,7 +142,9 @@ async function test(host: ScenarioHost, application: Application, setup: Setup, 
   const applied = selected.filter(scenario => reportsOf(scenario).length > 0)
   const results = applied.map(scenario => scenarioResultOf(scenario.name, ...reportsOf(scenario).map(report => withLinks(report, options))))
   const advice = await tryPatches(application, setup, options.triesPatches && !isInterrupted ? reportsOf() : [], async (patched, label) => {
-    const again = [...tasks.keys()].flatMap(run => taskOf(run, patched, setup, options)).map(task => ({ ...task, folder: undefined }))
+    const again = [...tasks.keys()]
+      .flatMap(run => taskOf(run, patched, setup, options))
+      .map(task => ({ ...task, folder: undefined, history: undefined }))
     const tried = await host.run(again, { onProgress: text => onProgress(`${label}: ${text}`), onReport() {} })
     return signal.aborted ? undefined : again.flatMap(task => tried.get(task) ?? [])
   })
@@ -156,11 +163,11 @@ function taskOf(
   run: ScenarioRun,
   application: Application,
   setup: Setup,
-  { save = '', out, acceptedIds, replayOf }: ScenarioRunOptions
+  { save = '', out, history, acceptedIds, replayOf }: ScenarioRunOptions
 ): ScenarioTask[] {
   const [{ name, seed, scenario }, { manifests }] = [run, application]
   const text = formatScenarioFile(run, application, setup)
-  const paths = { file: path.join(save, `${name}.yaml`), folder: path.join(out, name) }
+  const paths = { file: path.join(save, `${name}.yaml`), folder: path.join(out, name), history }
   return text === undefined ? [] : [{ ...paths, name, text, seed, manifests, acceptedIds, replay: replayOf(scenario.name) }]
 }
 

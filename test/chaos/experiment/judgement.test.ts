@@ -27,7 +27,16 @@ t.test('only a finding that is neither accepted nor explained by a disturbance f
     ['each object has an id', single, {}, ['failed', web, api]],
     ['a new object fails', single, { acceptedIds: [web] }, ['failed', api]],
     ['all are accepted', single, { acceptedIds: [web, api] }, ['passed']],
-    ['accepting hides no doubt', { ...single, workload: { result: 'unknown' } }, { acceptedIds: [web, api] }, ['error']],
+    ['accepting hides no doubt', { ...single, workload: { doubt: 'no final read' } }, { acceptedIds: [web, api] }, ['error']],
+    [
+      'accepting one anomaly hides no other',
+      {
+        checks: [check('workload', 'data')],
+        workload: { observed: [{ name: 'lost' }, { name: 'duplicated' }, { name: 'stale', isTolerated: true }] }
+      },
+      { acceptedIds: ['duplicated-writes:run'] },
+      ['failed', 'lost-writes:run']
+    ],
     ['accepting hides no error', { ...single, result: 'error' }, { acceptedIds: [web, api] }, ['error']],
     ['a check is named', { checks: [check('always', 'it\'s "up" #1')] }, {}, ['failed', 'run:always:it-s-up-1']],
     ['a wait names what it waited for', diagnosed([], [check('step', 'wait')], ['pod/a']), {}, ['failed', 'run:step:wait:pod/a']],
@@ -39,7 +48,12 @@ t.test('only a finding that is neither accepted nor explained by a disturbance f
     ],
     ['load explains timeouts', diagnosed([cause('unexplained', 'service/web')], [check('step'), check('probe')]), busy, ['error']],
     ['load explains no single replica', { ...single, checks: [...single.checks, check('step')] }, busy, ['failed', web, api]],
-    ['load explains no lost write', { checks: [check('workload')] }, busy, ['failed', 'lost-writes:run']],
+    [
+      'load explains no lost write',
+      { checks: [check('workload')], workload: { observed: [{ name: 'lost' }] } },
+      busy,
+      ['failed', 'lost-writes:run']
+    ],
     ['load does not spoil a pass', { result: 'passed' }, busy, ['passed']]
   ]) {
     const report = judged(fields, options)

@@ -1,81 +1,12 @@
-// Runs workloads in virtual time against scripted databases, whose clients misbehave as real ones do.
+// Tests workloads of shell commands against scripted databases.
 
 import t from 'tap'
-import { readExperiment, readSubmittedExperiment } from '../../../lib/chaos/experiment/index.js'
-import type { FaultPeriod } from '../../../lib/chaos/experiment/timeline.js'
-import { checkHistory } from '../../../lib/chaos/experiment/workload/check-history.js'
-import { emptyFinalRead } from '../../../lib/chaos/experiment/workload/final-read.js'
+import { readSubmittedExperiment } from '../../../lib/chaos/experiment/index.js'
+import { checkHistory } from '../../../lib/chaos/experiment/workload/checks/check-history.js'
 import { findNamedPods } from '../../../lib/chaos/experiment/workload/target-command.js'
-import { WorkloadRunner } from '../../../lib/chaos/experiment/workload/workload-runner.js'
-import { resolvedFlow } from '../../../lib/kubernetes/kubelet/container-runtime-interface.js'
+import { skipUnlessLong } from '../../long.js'
 
-const nodes = ['worker-1', 'worker-2', 'worker-3']
-const fault = { description: 'the partition of db-0', atMs: 8_000, untilMs: 10_000 }
-const endMs = 12_000
-const fileOf = (fields = {}, step: object = { wait: '1s' }) =>
-  JSON.stringify({ workload: { image: 'db', check: 'set', write: 'put', read: 'get', ...fields }, steps: [step] })
-const parse = text => readExperiment('x.yaml', text, () => '')
-
-interface Call {
-  readonly stored: string[]
-  readonly value: string
-  readonly node: string
-  readonly atMs: number
-  readonly isInFault: boolean
-  readonly isFinal: boolean
-}
-
-/** Returns the command's output or result, or false to behave correctly. */
-type Script = (call: Call) => string | object | false
-const store = ({ stored, value }: Call, result: string | object) => stored.push(value) > 0 && result
-
-interface Database {
-  readonly write?: Script
-  readonly read?: Script
-  readonly stored?: string[]
-}
-
-function prepare({ write, read, stored = [] }: Database, fields = {}) {
-  const { workload } = parse(fileOf(fields))
-  let [nowMs, startedMs] = [0, Number.POSITIVE_INFINITY]
-  const exec = ({ node, argv }) => {
-    const [value, atMs] = [/VALUE=(\d+)/.exec(argv[2])?.[1], ++nowMs - startedMs]
-    const call = { stored, value, node, atMs, isInFault: atMs >= fault.atMs && atMs <= fault.untilMs, isFinal: atMs >= endMs }
-    let result = (value ? write : read)?.(call) ?? false
-    if (result === false) result = value ? store(call, 'OK\n') : stored.slice(workload.check === 'set' ? 0 : -1).join('\n')
-    return { done: true, value: { code: 0, stdout: '', stderr: '', ...(typeof result === 'string' ? { stdout: result } : result) } }
-  }
-  const topology = () => ({ done: true, value: { machines: nodes.map(name => ({ name, isNode: true })) } })
-  const items = nodes.map(name => ({
-    metadata: { name },
-    spec: { nodeName: name },
-    status: { containerStatuses: [{ state: { running: {} } }] }
-  }))
-  const respond = () => resolvedFlow({ ok: true, value: { items, revision: '7' } })
-  const runner = new WorkloadRunner({ nowMs: () => nowMs, exec, topology } as never, { list: respond, apply: respond } as never, workload)
-  for (const _ of runner.prepare()) nowMs += 50
-  startedMs = nowMs
-  return { runner, startedMs, tick: () => (nowMs += 50), isFinished: () => nowMs >= startedMs + endMs }
-}
-
-function run({ steps = [], isPowerLoss, isolated, ...database }: Database & Partial<FaultPeriod> & { steps?: FaultPeriod[] }, fields = {}) {
-  const { runner, startedMs, tick, isFinished } = prepare(database, fields)
-  for (const _ of runner.run(isFinished)) tick()
-  return runner.check(startedMs, [...steps, { ...fault, isPowerLoss, isolated }]).report
-}
-
-function outcome(...args: Parameters<typeof run>): string {
-  try {
-    const { result, summary, warnings } = run(...args)
-    return [`${result}: ${summary}`, ...warnings].join('\n')
-  } catch (error) {
-    return `${error.path}: ${error.message}`
-  }
-}
-
-const losesWrites: Script = ({ isInFault }) => isInFault && 'OK'
-const lost = /^failed: \d+ of \d+ acknowledged writes were lost, all during the partition of db-0$/
-const passed = /^passed: .*$/
+import { endMs, fileOf, losesWrites, lost, outcome, parse, passed, prepare, run, type Script, store } from './scripted-database.js'
 
 t.test('a set finds lost writes in any output format, and only if they are lost', async t => {
   const formats: Record<string, Script> = {
@@ -94,7 +25,14 @@ t.test('a set finds lost writes in any output format, and only if they are lost'
 })
 
 t.test('a write that fails, times out or prints an error may or may not have happened', async t => {
-  for (const result of [{ code: 1 }, { timedOut: true }, { error: 'down' }, 'READONLY replica', '', { stdout: 'OK', stderr: 'refused' }])
+  for (const result of [
+    { code: 1 },
+    { kind: 'timeout' },
+    { kind: 'unavailable', reason: 'down' },
+    'READONLY replica',
+    '',
+    { stderr: 'refused' }
+  ])
     for (const check of ['set', 'register']) {
       t.match(outcome({ write: call => call.isInFault && result }, { check }), /^passed/)
       t.match(outcome({ write: call => call.isInFault && store(call, result) }, { check }), /^passed/)
@@ -124,13 +62,30 @@ t.test('the final read waits for a replica that is stale, loading or catching up
 
 t.test('a final read that cannot be trusted gives no verdict', async t => {
   const reads: [Script, RegExp][] = [
-    [() => ({ code: 1, stderr: 'refused\n\tIs it running?' }), /exited with 1: refused$/],
-    [() => '', /lacks the newest values/],
-    [({ stored }) => stored.slice(0, 100).join('\n'), /lacks the newest values/],
-    [({ stored }) => ({ stdout: stored.slice(9).join('\n'), isTruncated: true }), /exceeds 1 MiB/],
-    [({ stored, node }) => node === 'worker-2' && stored.slice(9).join('\n'), /replicas may disagree/]
+    [({ isFinal }) => isFinal && { kind: 'timeout' }, /reached its `timeout`/],
+    [({ isFinal }) => isFinal && { kind: 'overflow' }, /exceeds 16 MiB/],
+    [({ stored }) => stored.length > 30 && { code: 1, stderr: 'too long\n\tUse pages.' }, /exited with 1: too long$/],
+    [({ stored }) => stored.slice(0, 100).join('\n'), /lacks the newest values/]
   ]
-  for (const [read, summary] of reads) t.match(run({ read: call => call.isFinal && read(call) }), { result: 'unknown', summary })
+  for (const [read, summary] of reads) t.match(run({ read }), { result: 'unknown', summary })
+})
+
+t.test('the loss of all data fails the run', async t => {
+  for (const result of [{ code: 1, stdout: 'no such table' }, 'no such table'])
+    for (const fields of [{}, { check: 'register' }]) {
+      const gone: Script = ({ atMs }) => atMs > 9_000 && result
+      t.match(outcome({ read: gone, write: gone }, fields), /^failed: the data of \d+ .* was lost, .*no such table/)
+    }
+  t.match(outcome({ read: ({ isFinal }) => isFinal && '' }), /^failed: (\d+) of \1 acknowledged writes were lost/)
+})
+
+t.test('a reply with new words excuses no lost write', async t => {
+  for (const reply of ['stored in zone west', 'OK, but a replica is unavailable', { stdout: 'OK', stderr: 'refused' }])
+    for (const check of ['set', 'register']) {
+      t.match(outcome({ write: call => call.isInFault && reply }, { check }), /^unknown: data was lost if \d+ writes with new output/)
+      t.match(outcome({ write: call => call.isInFault && store(call, reply) }, { check }), passed)
+    }
+  t.match(outcome({ write: call => (call.isInFault ? 'west' : call.atMs > 9_000 && store(call, 'west')) }), lost)
 })
 
 t.test('a loss some seconds after healing is found', async t => {
@@ -138,14 +93,14 @@ t.test('a loss some seconds after healing is found', async t => {
   t.match(outcome({}, { within: '1ms' }), passed)
 })
 
-t.test('a replica that lacks values causes a warning, and prevents a pass after the settle time', async t => {
+t.test('a replica that lacks values is named, and prevents a pass after the settle time', async t => {
   const until =
     (untilMs: number): Script =>
     ({ stored, isFinal, atMs }) =>
       isFinal && atMs < untilMs && stored.length % 5 === 0 && stored.slice(9).join('\n')
-  t.match(outcome({ read: until(endMs + 5_000) }), /^passed.*\n.*replicas may disagree/)
-  for (const untilMs of [endMs + 20_000, Number.POSITIVE_INFINITY])
-    t.match(outcome({ read: until(untilMs) }), /^unknown: .*replicas may disagree/)
+  t.match(outcome({ read: until(endMs + 5_000) }), /^passed.*\ntolerated `stale`/)
+  t.match(outcome({ read: until(endMs + 20_000) }), /^unknown: .*replicas may disagree/)
+  t.match(outcome({ read: until(Number.POSITIVE_INFINITY) }), /^failed: the replicas still disagree about 9 values/)
 })
 
 t.test('a read of only the newest values is told from the loss of the oldest', async t => {
@@ -173,15 +128,15 @@ t.test('a register warns if reads fail as they did without a value', async t => 
   t.match(outcome({ read }, { check: 'register' }), /^passed.*\n.*no such key.*may have been lost/)
 })
 
-t.test('the limit of operations gives no verdict, and the final read still waits for healing', async t => {
+t.test('the limit of operations gives no verdict, and the final read still waits for healing', { skip: skipUnlessLong }, async t => {
   const { runner, startedMs, tick } = prepare(
     { write: ({ atMs }) => atMs > 0 && { code: 1 } },
     { clients: 20, every: '20ms', within: '1s' }
   )
   const clients = runner.run(() => false)
-  while (tick() < 300_000) clients.next()
+  while (tick() < 5_000_000) clients.next()
   t.equal(runner.check(startedMs, []), undefined)
-  t.throws(() => runner.awaitWrites(1, 0).next(), { message: /limit of 50000/, path: 'workload' })
+  t.throws(() => runner.awaitWrites(1, 0).next(), { message: /limit of 1000000/, path: 'workload' })
 })
 
 t.test('writes near another step are no evidence about a fault', async t => {
@@ -220,7 +175,7 @@ t.test('reads that consume a queue are combined', async t => {
   t.match(outcome({ read }), /`consumes: true`/)
   t.match(outcome({ read }, { consumes: true }), passed)
   t.match(outcome({ read, write: losesWrites }, { consumes: true }), lost)
-  const interrupted: Script = call => (call.stored.length > 100 ? read(call) && { timedOut: true } : read(call))
+  const interrupted: Script = call => (call.stored.length > 100 ? read(call) && { kind: 'timeout' } : read(call))
   t.match(outcome({ read: interrupted }, { consumes: true }), /^unknown: a failed read may have consumed/)
 })
 
@@ -247,7 +202,7 @@ t.test('a register fails for stale, empty and invented reads, but not for errors
     during(() => '', { read: 'get 2>/dev/null | tail -1' }),
     /^unknown: .* hides errors/
   )
-  t.match(outcome({ read: ({ isFinal }) => isFinal && { code: 1 } }, { check: 'register' }), /^unknown: the final read/)
+  t.match(outcome({ read: ({ isFinal }) => isFinal && { kind: 'timeout' } }, { check: 'register' }), /^unknown: the final read/)
 })
 
 t.test('a register is read before it is overwritten after an outage', async t => {
@@ -257,9 +212,11 @@ t.test('a register is read before it is overwritten after an outage', async t =>
 })
 
 t.test('an exhausted checker gives no verdict', async t => {
-  const history = [{ kind: 'write', node: 'a', invokedMs: 0, returnedMs: 1, value: '1', failure: '', hasUnusualOutput: false }] as const
+  const history = [
+    { kind: 'write', node: 'a', invokedMs: 0, returnedMs: 1, value: '1', failure: '', client: 0, outcome: 'ok', isFinal: false }
+  ] as const
   const { workload } = parse(fileOf({ check: 'register' }))
-  t.match(checkHistory({ workload, history, finalRead: emptyFinalRead, faults: [], stepsMax: 0 }).report, {
+  t.match(checkHistory({ workload, history, initialReadFailure: '', faults: [], stepsMax: 0 }).report, {
     result: 'unknown',
     summary: /gave up/
   })
@@ -299,7 +256,7 @@ t.test('an invalid workload is rejected with its path', async t => {
     [fileOf({ check: 'queue' }), 'workload.check: must be set or register'],
     [fileOf({ check: 'register', consumes: true }), 'workload.consumes: is not known'],
     [fileOf({}, kill({ podFrom: 'a' })), 'use nodeFrom'],
-    [fileOf({}, kill({ run: 'a' })), 'exactly one of podFrom, nodeFrom and nodeOf'],
+    [fileOf({}, kill({ run: 'a' })), 'exactly one of podFrom, nodeFrom, podOf and nodeOf'],
     [JSON.stringify({ steps: [kill({ nodeFrom: 'a' })] }), 'this experiment has none'],
     ['steps: [{ wait: { writes: 1 } }]', 'this experiment has none']
   ]

@@ -1,17 +1,19 @@
-// The pods in which a workload's commands run.
+// The pods in which a workload's clients run.
 //
 // They belong to a DaemonSet that tolerates every taint, so a drain skips them, and they stay on a node that is partitioned or dead.
 
 import { healthOf } from '../../../kubernetes/health/index.js'
 import type { ApiObject } from '../../../kubernetes/object/index.js'
 import { formatDuration } from '../../../runtime/std/index.js'
+import { type ClientBatch, type TimedResponse, workloadClientLabel } from '../../clients/index.js'
 import { describeApiError, type ExperimentApiClient, selectAll } from '../api-client.js'
 import { awaitResult, type ExperimentHost, ExperimentRunError, sleep, type Task } from '../cluster-interface.js'
 import type { DataWorkload, Manifest } from '../experiment.js'
-import { type CommandOutput, excerptOf } from './command-output.js'
+import { completionOf } from './client-response.js'
+import type { CommandOutput } from './command-output.js'
 import { clientsMax } from './workload-parser.js'
 
-export const workloadClientLabel = 'kabuki.dev/workload-client'
+const filesFolder = '/workload'
 const container = 'client'
 const listEveryMs = 500
 const startTimeoutMsMin = 60_000
@@ -29,6 +31,10 @@ export class ClientPods {
   readonly #podsByNode = new Map<string, string>()
   #runId = ''
   #isStale = false
+  /** Converts the times of operations to the host's clock. */
+  #clock = { id: Number.NaN, offsetMs: 0 }
+  /** The offset must not change once operations overlap, because that could reorder them. */
+  isClockFixed = false
 
   constructor(host: ExperimentHost, api: ExperimentApiClient, workload: DataWorkload) {
     this.#host = host
@@ -45,10 +51,11 @@ export class ClientPods {
     const list = yield* this.#api.list(selectAll('daemonsets'))
     if (!list.ok) throw new ExperimentRunError(describeApiError(list.error), path)
     this.#runId = list.value.revision
-    const object = this.#daemonSet()
-    this.created.push({ path, object, file: '' })
-    const applied = yield* this.#api.apply(object, path)
-    if (!applied.ok) throw new ExperimentRunError(describeApiError(applied.error), path)
+    for (const object of this.#objects()) {
+      this.created.push({ path, object, file: '' })
+      const applied = yield* this.#api.apply(object, path)
+      if (!applied.ok) throw new ExperimentRunError(describeApiError(applied.error), path)
+    }
     const timeoutMs = Math.max(withinMs, startTimeoutMsMin)
     for (const deadlineMs = this.#host.nowMs() + timeoutMs; ; yield* sleep(this.#host, listEveryMs)) {
       const problem = yield* this.#listPods()
@@ -72,22 +79,34 @@ export class ClientPods {
     return this.nodes[index % this.nodes.length] as string
   }
 
-  /** Runs a shell command in the pod on that node. At the timeout, its process group is killed. */
-  *exec(node: string, script: string, timeoutMs = this.#workload.timeoutMs): Task<CommandOutput> {
+  /** Runs a shell command that is not an operation, in a process of its own. At the timeout, its process group is killed. */
+  *exec(node: string, script: string, timeoutMs: number): Task<CommandOutput> {
     const { namespace, path } = this.#workload
     const pod = this.#podsByNode.get(node) ?? ''
     const pending = this.#host.exec?.({ node, namespace, pod, container, argv: ['sh', '-c', script], timeoutMs })
     if (pending === undefined) throw new ExperimentRunError('this cluster cannot run commands in pods', path)
     const result = yield* awaitResult(pending, path)
-    if ('error' in result) {
-      this.#isStale = true
-      return { stdout: '', stderr: '', failure: `the client on ${node} is unavailable: ${excerptOf(result.error)}` }
-    }
-    const { code, stdout, stderr } = result
-    if (result.timedOut) return { stdout, stderr, failure: `it reached its \`timeout\` of ${formatDuration(timeoutMs)}` }
-    if (result.isTruncated) return { stdout, stderr, failure: 'its output exceeds 1 MiB: print only the values' }
-    const reason = excerptOf(stderr) || excerptOf(stdout)
-    return { stdout, stderr, code, failure: code === 0 ? '' : `it exited with ${code}${reason && `: ${reason}`}` }
+    this.#isStale ||= 'error' in result
+    if ('error' in result) return completionOf({ kind: 'unavailable', reason: result.error }, node, timeoutMs)
+    return completionOf({ ...result, kind: result.timedOut ? 'timeout' : 'command' }, node, timeoutMs)
+  }
+
+  *perform(index: number, batch: Omit<ClientBatch, 'node' | 'namespace' | 'pod' | 'container' | 'client'>): Task<TimedResponse[]> {
+    const [{ namespace, path }, node] = [this.#workload, this.nodeAt(index)]
+    const pod = this.#podsByNode.get(node) ?? ''
+    const pending = this.#host.perform?.({ ...batch, node, namespace, pod, container, client: `${this.#runId}-${index}` })
+    if (pending === undefined) throw new ExperimentRunError('this cluster cannot run commands in pods', path)
+    const { responses, clock: id } = yield* awaitResult(pending, path)
+    const last = responses.at(-1) as TimedResponse
+    const lagMs = this.#host.nowMs() - last.returnedMs
+    if (id !== this.#clock.id || (!this.isClockFixed && lagMs < this.#clock.offsetMs)) this.#clock = { id, offsetMs: lagMs }
+    this.#isStale ||= last.kind === 'unavailable'
+    const { offsetMs } = this.#clock
+    return responses.map(response => ({
+      ...response,
+      invokedMs: response.invokedMs + offsetMs,
+      returnedMs: response.returnedMs + offsetMs
+    }))
   }
 
   /** Records the running pods, and returns the likely reason if one is missing. */
@@ -104,23 +123,27 @@ export class ClientPods {
     return problem
   }
 
-  #daemonSet(): ApiObject {
-    const { image, env, namespace, labels } = this.#workload
+  #objects(): ApiObject[] {
+    const { image, env, namespace, labels, files } = this.#workload
     const matchLabels = { [workloadClientLabel]: this.#runId }
+    const metadata = { name: `kabuki-client-${this.#runId}`, namespace, labels: matchLabels }
+    const configMap = Object.keys(files).length > 0 && { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: files }
+    const mount = configMap && { workingDir: filesFolder, volumeMounts: [{ name: 'files', mountPath: filesFolder }] }
     const nodeSelectorTerms = this.nodes.map(node => ({ matchFields: [{ key: 'metadata.name', operator: 'In', values: [node] }] }))
     const spec = {
       affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
       tolerations: [{ operator: 'Exists' }],
       terminationGracePeriodSeconds: 1,
       enableServiceLinks: false, // Client programs mistake variables such as REDIS_PORT for their own settings.
-      containers: [{ name: container, image, imagePullPolicy: 'IfNotPresent', command: ['sh', '-c', idleScript], env }]
+      containers: [{ name: container, image, imagePullPolicy: 'IfNotPresent', command: ['sh', '-c', idleScript], env, ...mount }],
+      ...(configMap && { volumes: [{ name: 'files', configMap: { name: metadata.name, defaultMode: 0o755 } }] })
     }
     const daemonSet = {
       apiVersion: 'apps/v1',
       kind: 'DaemonSet',
-      metadata: { name: `kabuki-client-${this.#runId}`, namespace, labels: matchLabels },
+      metadata,
       spec: { selector: { matchLabels }, template: { metadata: { labels: { ...labels, ...matchLabels } }, spec } }
     }
-    return daemonSet
+    return configMap ? [configMap, daemonSet] : [daemonSet]
   }
 }

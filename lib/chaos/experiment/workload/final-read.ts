@@ -1,145 +1,85 @@
-// Reads the data after healing, and retries until the result can be trusted.
-//
-// A read of a set counts only if it returns a *marker*, which is a value that was written after healing. That excludes stale replicas,
-// and errors that a command hides. A value is lost only if all such reads lack it for the `settle` time, while no other value appears.
-// A pass takes as long, because an old primary can be demoted some time after healing.
+// Adds reads to the history after healing, until their result can be trusted or the time is up.
 
-import { formatCount, formatDuration } from '../../../runtime/std/index.js'
 import { sleep, type Task } from '../cluster-interface.js'
 import { excerptOf } from './command-output.js'
-import { SetReader } from './set-reader.js'
-import { type ReadOutput, retryMs, type WorkloadClient, type WorkloadContext } from './workload-client.js'
+import { isSuccessful, type Operation } from './history.js'
+import { QueueDrain } from './queue-drain.js'
+import { ReadAgreement } from './read-agreement.js'
+import { type Performed, retryMs, type WorkloadClient, type WorkloadContext } from './workload-client.js'
 
-export interface FinalRead {
-  /** Why there is no result. It is empty if there is one. */
-  readonly failure: string
-  readonly missing: readonly string[]
-  /** The values that were never written. */
-  readonly unexpected: readonly string[]
-  readonly warnings: readonly string[]
+const pauseMsMin = 100
+const readsPerSettle = 10
+/** The history keeps every read. Large sets are read less often, so that the final reads return about this many values at most. */
+const valuesReadMax = 50_000_000
+
+/** Returns warnings about output that the history leaves out. */
+export function* readFinalState(context: WorkloadContext, client: WorkloadClient): Task<string[]> {
+  const { host, workload } = context
+  client.isFinal = true
+  const read = workload.check === 'register' ? readRegister : workload.consumes ? drainQueue : readSet
+  const last = yield* read(context, client, host.nowMs() + workload.withinMs + workload.settleMs)
+  return last === undefined ? [] : outputWarnings(client, last)
 }
 
-/** A Service may send each read to another replica, so one read does not decide. */
-const agreeingReadsMin = 3
+type FinalReader = (context: WorkloadContext, client: WorkloadClient, deadlineMs: number) => Task<Performed | undefined>
 
-export const emptyFinalRead: FinalRead = { failure: '', missing: [], unexpected: [], warnings: [] }
-
-const failedRead = (withinMs: number, reason: string): FinalRead => ({
-  ...emptyFinalRead,
-  failure: `the final read did not succeed within ${formatDuration(withinMs)}: ${reason}`
-})
-
-/** Adds reads to the history until one succeeds. */
-export function* readFinalRegister({ host, pods, workload }: WorkloadContext, client: WorkloadClient): Task<FinalRead> {
-  const deadlineMs = host.nowMs() + workload.withinMs
+const readRegister: FinalReader = function* ({ host, pods, workload }, client, deadlineMs) {
   for (let attempt = 0; ; yield* sleep(host, retryMs)) {
-    const read = yield* client.readRegister(pods.nodeAt(attempt++))
-    client.history.push(read)
-    if (read.failure === '') return { ...emptyFinalRead, warnings: missingKeyWarnings(client) }
-    if (host.nowMs() >= deadlineMs) return failedRead(workload.withinMs, read.failure)
+    const [{ operation }] = (yield* client.perform(attempt++ % pods.nodes.length, [null], workload.client !== '')) as [Performed]
+    client.history.push(operation)
+    if (isSuccessful(operation) || host.nowMs() >= deadlineMs) return undefined
   }
 }
 
-function missingKeyWarnings({ history, initialReadFailure }: WorkloadClient): string[] {
-  const count = history.filter(({ kind, failure }) => kind === 'read' && failure === initialReadFailure).length
-  if (initialReadFailure === '' || count === 0) return []
-  return [
-    `${formatCount(count, 'read')} failed in the same way as before the first write (${initialReadFailure}), so the value may have been lost: make \`read\` exit with 0 for a missing key`
-  ]
-}
-
-export function* readFinalSet(context: WorkloadContext, client: WorkloadClient): Task<FinalRead> {
-  const { host, pods, workload } = context
-  const { withinMs, settleMs, consumes } = workload
-  const deadlineMs = host.nowMs() + withinMs + settleMs
-  const reader = new SetReader(context, client, deadlineMs)
-  const agreement = new ReadAgreement(host.nowMs(), settleMs)
-  for (let attempt = 0; ; yield* sleep(host, retryMs)) {
-    const read = yield* reader.read(pods.nodeAt(attempt++))
-    if (typeof read === 'string') {
-      if (host.nowMs() >= deadlineMs) return failedRead(withinMs + settleMs, read)
-      continue
-    }
-    const result = agreement.add(host.nowMs(), read)
-    if (result !== undefined) {
-      const failure = reader.doubtAbout(result.missing) || agreement.failure
-      if (failure !== '') return { ...emptyFinalRead, failure }
-      const warnings = consumes ? [] : [...agreement.warnings, ...reader.pagingWarnings(result.missing)]
-      return { ...result, failure, warnings: [...warnings, ...outputWarnings(client, read.output)] }
-    }
-    // Correct reads may finish settling after the deadline.
-    if (host.nowMs() >= deadlineMs && countOf(read) > 0)
-      return failedRead(withinMs + settleMs, 'its results keep changing, so the replicas may disagree')
+const readSet: FinalReader = function* ({ host, pods, workload }, client, deadlineMs) {
+  const agreement = new ReadAgreement(workload.settleMs)
+  const sharedMs = ((deadlineMs - host.nowMs()) * client.history.length) / valuesReadMax
+  const pauseMs = Math.max(pauseMsMin, sharedMs, Math.min(retryMs, workload.settleMs / readsPerSettle))
+  for (let attempt = 0; ; yield* sleep(host, pauseMs)) {
+    const index = attempt++ % pods.nodes.length
+    // A new process has no cache, and its connection may reach another replica.
+    const [marker, read] = [yield* client.write(index, workload.client !== ''), yield* client.read(index)]
+    for (const { operation } of [marker, read]) record(client, agreement, operation)
+    if (agreement.isSettled) return read
+    // Reads that agree may finish settling after the deadline.
+    const isAgreeing =
+      isSuccessful(read.operation) && agreement.isMarked(read.operation) && (agreement.reads.length > 1 || !agreement.hasChanged)
+    if (host.nowMs() >= deadlineMs && !isAgreeing) return undefined
   }
 }
 
-function outputWarnings(client: WorkloadClient, { stdout, written, embedded }: ReadOutput): string[] {
-  const invented = embedded.find(number => !client.preexisting.has(number))
-  const counts = new Map<string, number>()
-  for (const value of written) counts.set(value, (counts.get(value) ?? 0) + 1)
-  const usualCount = [...counts.values()].reduce((a, b) => Math.min(a, b)) // A read may print each value as a key too.
-  const duplicates = [...counts.values()].filter(count => count > usualCount).length
-  const line = client.usualRead.unusualLines(stdout).find(text => client.values.find(text).written.length === 0)
+const drainQueue: FinalReader = function* ({ host, pods, workload }, client, deadlineMs) {
+  const drain = new QueueDrain(workload.settleMs, client.initialReadFailure)
+  for (const operation of client.history) drain.add(operation)
+  // An early read could take the values from a replica that is about to discard them.
+  yield* sleep(host, workload.settleMs)
+  for (let attempt = 0, marked: Performed | undefined; ; yield* sleep(host, retryMs)) {
+    const index = attempt++ % pods.nodes.length
+    const marker = yield* client.write(index)
+    record(client, drain, marker.operation)
+    for (; marker.output.failure === ''; yield) {
+      const read = yield* client.read(index)
+      record(client, drain, read.operation)
+      if (read.printed.written.length > 0) marked = read
+      if (drain.isEmpty || (host.nowMs() >= deadlineMs && !drain.isMarked)) break
+    }
+    if (drain.isSettled) return marked
+    if (host.nowMs() >= deadlineMs && !drain.isMarked) return undefined
+  }
+}
+
+function record({ history }: WorkloadClient, observer: ReadAgreement | QueueDrain, operation: Operation): void {
+  history.push(operation)
+  observer.add(operation)
+}
+
+function outputWarnings(client: WorkloadClient, { output, printed }: Performed): string[] {
+  const invented = printed.embedded.find(number => !client.preexisting.has(number))
+  const line = client.usualRead.unusualLines(output.stdout).find(text => client.values.find(text).written.length === 0)
   return [
-    ...(duplicates > 0 ? [`the final read returned ${formatCount(duplicates, 'value')} more than once, which a set allows`] : []),
     ...(invented === undefined
       ? []
       : [`the final read printed ${invented}, which no client wrote. It was ignored because of the text around it: print only the values`]),
     ...(line === undefined ? [] : [`the final read printed "${excerptOf(line)}", which is not a number and was ignored`])
   ]
-}
-
-type Anomalies = Pick<FinalRead, 'missing' | 'unexpected'>
-
-const countOf = ({ missing, unexpected }: Anomalies): number => missing.length + unexpected.length
-
-function intersect(values: readonly string[], others: readonly string[]): string[] {
-  const set = new Set(others)
-  return values.filter(value => set.has(value))
-}
-
-/** Decides when consecutive reads have agreed for long enough: either none has an anomaly, or they share the same ones. */
-class ReadAgreement {
-  readonly #startedMs: number
-  readonly #settleMs: number
-  #shared: Anomalies = { missing: [], unexpected: [] }
-  #sinceMs = 0
-  #count = 0
-  #anomalousCount = 0
-  #hasLateRelapse = false
-
-  constructor(startedMs: number, settleMs: number) {
-    this.#startedMs = startedMs
-    this.#settleMs = settleMs
-  }
-
-  /** Why the latest reads are no pass although they are correct, or an empty string. */
-  get failure(): string {
-    return this.#hasLateRelapse && countOf(this.#shared) === 0
-      ? `only some final reads were correct after ${formatDuration(this.#settleMs)}, so the replicas may disagree: raise \`settle\` if they need longer`
-      : ''
-  }
-
-  get warnings(): string[] {
-    return this.#anomalousCount > 0 && countOf(this.#shared) === 0
-      ? [
-          `${formatCount(this.#anomalousCount, 'final read')} had missing or extra values and later ones did not, so the replicas may disagree`
-        ]
-      : []
-  }
-
-  add(nowMs: number, read: Anomalies): Anomalies | undefined {
-    const before = this.#shared
-    const shared = { missing: intersect(before.missing, read.missing), unexpected: intersect(before.unexpected, read.unexpected) }
-    const isRelapse = countOf(before) === 0 && countOf(read) > 0
-    if (countOf(read) > 0) this.#anomalousCount++
-    if (isRelapse && this.#count > 0 && nowMs - this.#startedMs >= this.#settleMs) this.#hasLateRelapse = true
-    if (this.#count === 0 || isRelapse || countOf(shared) < countOf(before)) {
-      this.#shared = countOf(shared) > 0 ? shared : { missing: read.missing, unexpected: read.unexpected }
-      this.#sinceMs = nowMs
-      this.#count = 0
-    }
-    const isSettled = nowMs - this.#sinceMs >= this.#settleMs
-    return ++this.#count >= agreeingReadsMin && isSettled ? this.#shared : undefined
-  }
 }

@@ -2,10 +2,11 @@
 
 import { firstNames, formatDuration } from '../../../runtime/std/index.js'
 import type { TracedObject } from '../../../runtime/trace/index.js'
+import { workloadClientLabel } from '../../clients/index.js'
 import { describeApiError, type ExperimentApiClient, selectAll } from '../api-client.js'
 import { ExperimentRunError, sleep, type Task } from '../cluster-interface.js'
 import type { TargetCommand } from '../experiment.js'
-import { workloadClientLabel } from './client-pods.js'
+import { type ResolvedTarget, targetOf } from '../selected-pods.js'
 import { excerptOf, linesOf } from './command-output.js'
 import { retryMs, slowTimeoutMs, type WorkloadContext } from './workload-client.js'
 
@@ -16,17 +17,13 @@ export function* resolveTargetCommand(
   { host, pods, workload }: WorkloadContext,
   api: ExperimentApiClient,
   { command, hits, path }: TargetCommand
-): Task<{ readonly target: string; readonly description: string }> {
+): Task<ResolvedTarget> {
   const deadlineMs = host.nowMs() + workload.withinMs
   for (let attempt = 0; ; yield* sleep(host, retryMs)) {
     const list = yield* api.list({ ...selectAll('pods'), selector: `!${workloadClientLabel}` })
     const { stdout, stderr, failure } = yield* pods.exec(pods.nodeAt(attempt++), command, slowTimeoutMs(workload))
     const found = list.ok && failure === '' ? findNamedPods(stdout, list.value.items, workload.namespace) : []
-    if (found.length === 1) {
-      const { metadata, spec } = found[0] as TracedObject
-      if (hits === 'node') return { target: spec.nodeName, description: `${metadata.name}'s node ${spec.nodeName}` }
-      return { target: `pod/${metadata.namespace}/${metadata.name}`, description: metadata.name }
-    }
+    if (found.length === 1) return targetOf(found[0] as TracedObject, hits)
     if (host.nowMs() < deadlineMs) continue
     const names = firstNames(
       found.map(({ metadata }) => metadata.name),
