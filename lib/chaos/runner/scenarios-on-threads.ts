@@ -1,10 +1,10 @@
 // Runs scenarios on threads. Each starts in an empty cluster, so that none inherits the back-offs or the data of another.
 
-import { availableParallelism, freemem } from 'node:os'
 import { type JudgedReport, judgeExperiment, rejectedReport } from '../experiment/index.js'
 import { type ScenarioSettings, type SurveyResult, surveyApplication } from '../scenarios/index.js'
 import { ClusterPool, type PoolOptions } from './cluster-pool.js'
 import { controlsOf, runTask, withHost } from './host.js'
+import { defaultJobLimit, type JobLimit, runJobs } from './job-limit.js'
 import { observeRun, runAndJudge } from './run-observer.js'
 import {
   emptyExperimentOf,
@@ -16,29 +16,15 @@ import {
 } from './scenario-host.js'
 import type { TargetCluster } from './target-cluster.js'
 
-/** This many scenarios take long. The others fit in after them. */
-const standInJobsMax = 5
-const clusterBytes = 500 << 20
-
-/** Stand-ins mostly wait, so memory is their limit. Real programs also need a core for each cluster. */
-function defaultJobs({ runtime }: ScenarioSettings): number {
-  const freeBytes = Math.min(freemem(), process.constrainedMemory() || Number.POSITIVE_INFINITY)
-  const jobs =
-    runtime === 'runc'
-      ? Math.min(availableParallelism(), freeBytes / (4 * clusterBytes))
-      : Math.min(standInJobsMax, freeBytes / clusterBytes)
-  return Math.max(1, Math.floor(jobs))
-}
-
 export class ThreadsHost implements ScenarioHost {
   readonly #pool: ClusterPool
   readonly #signal: AbortSignal
-  readonly #jobs: number
+  readonly #jobs: JobLimit
 
   constructor(options: PoolOptions & { readonly settings: ScenarioSettings; readonly jobs: number | undefined }) {
     this.#pool = new ClusterPool(options)
     this.#signal = options.signal
-    this.#jobs = options.jobs ?? defaultJobs(options.settings)
+    this.#jobs = options.jobs === undefined ? defaultJobLimit(options.settings) : { min: options.jobs, max: options.jobs }
   }
 
   survey({ setup, folder, hasFallback }: SurveyTask): ReturnType<ScenarioHost['survey']> {
@@ -81,12 +67,12 @@ export class ThreadsHost implements ScenarioHost {
     // A cluster whose clock skips minutes takes all cores for seconds, which would disturb the others.
     const alone = tasks.filter(task => experimentOf(task).steps.some(({ verb }) => verb === 'clock'))
     const waiting = tasks.filter(task => !alone.includes(task))
-    const work = async (): Promise<void> => {
-      for (let next = waiting.shift(); next !== undefined && !signal.aborted; next = waiting.shift()) await run(next, true)
-    }
     listener.onProgress('starting the clusters')
-    await pool.fill(waiting.slice(0, this.#jobs).map(experimentOf))
-    await Promise.all(Array.from({ length: this.#jobs }, work))
+    await pool.fill(waiting.slice(0, this.#jobs.min).map(experimentOf))
+    await runJobs(
+      waiting.map(task => async () => (signal.aborted ? undefined : run(task, true))),
+      this.#jobs
+    )
     for (const task of alone) if (!signal.aborted) await run(task, true)
     // The other scenarios may have caused the load, so these run again alone.
     for (const [task, { isDisturbed }] of [...reports]) if (isDisturbed && !signal.aborted && reports.delete(task)) await run(task, false)
