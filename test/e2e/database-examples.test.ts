@@ -1,5 +1,6 @@
 // Runs the experiments in examples/databases against Debian's etcd, PostgreSQL and Redis.
 
+import { operatorManifests, operatorWorkload } from './redis-failover-operator.js'
 import '../long-only.js'
 import { execSync } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -20,12 +21,13 @@ const findings = {
   'postgres-defaults.yaml': undefined,
   'redis-appendfsync-always.yaml': undefined,
   'redis-appendfsync-no.yaml': /lost, .* the power loss of redis-0/,
+  'redis-long-lived-clients.yaml': undefined,
   'redis-sentinel-partition.yaml': /lost, .*during the partition of redis-\d/
 }
 
 t.test(
   'the unsafe databases fail their check, and their safe twins pass',
-  { skip: skipUnlessLong || containerSkipReason(), timeout: 900_000 },
+  { skip: skipUnlessLong || containerSkipReason(), timeout: 1_500_000 },
   async t => {
     t.strictSame(
       fs.readdirSync(folder).filter(name => name.endsWith('.yaml')),
@@ -44,5 +46,17 @@ t.test(
         if (!finding) t.ok(workload.failures.length > 0, 'the clients noticed the fault')
       })
     }
+    await t.test('the scenarios hit the primary that an operator has created, until it has failed over', { timeout: 600_000 }, async t => {
+      const directory = t.testdir({ 'app.json': JSON.stringify(operatorManifests), 'workload.json': JSON.stringify(operatorWorkload) })
+      const flags = ['--runtime', 'runc', '--workload', `${directory}/workload.json`, '--scenarios', 'replica-lag,partition,api-down']
+      const { stdout } = await runNode([command, 'chaos', 'run', `${directory}/app.json`, ...flags, '--out', directory, '-o', 'json'], env)
+      const { findings, scenarios, errors } = JSON.parse(stdout)
+      t.strictSame([errors, findings.map(({ id }) => id).sort()], [[], ['lost-writes:partition', 'lost-writes:replica-lag']])
+      for (const { report } of scenarios.slice(0, 2))
+        t.match(report, {
+          probes: [{ name: 'service/db:6379' }],
+          workload: { summary: /during the partition of/, failovers: [{ writes: 'resumed' }] }
+        })
+    })
   }
 )

@@ -7,8 +7,10 @@ import { avoidable, type Cause, cost } from './cause.js'
 import {
   backendsAt,
   type FailedServiceCall,
+  hasOwnEndpoints,
   type Incident,
   isHit,
+  isSelectedBy,
   type Observations,
   type PodHistory,
   podsOf,
@@ -16,6 +18,7 @@ import {
   settledMs,
   stateAt,
   timesOfEntering,
+  wasPaused,
   workloadName
 } from './observations.js'
 import { explainTotalLoss, findProbeRestarts } from './pod-causes.js'
@@ -24,6 +27,8 @@ import { explainTotalLoss, findProbeRestarts } from './pod-causes.js'
 const propagationMs = 1_800
 /** A watch may show that a pod is terminating this long after it has stopped. */
 const watchLagMs = 300
+/** The lease of an old primary may last this long after all pods are ready again. */
+const failoverMs = 60_000
 const nodeReturnMs = 5_000
 /** A server may need this long before it listens. */
 const startupMs = 120_000
@@ -47,7 +52,8 @@ export function createCallExplainer(observations: Observations, stalls: readonly
     ...incidents.flatMap(incident => totalLossPeriods(observations, incident)),
     ...services.flatMap(service => probeRestartPeriods(observations, service)),
     ...stalls.flatMap(cause => stallPeriods(observations, cause)),
-    ...costs.filter(period => !isOfDns(period))
+    ...costs.filter(period => !isOfDns(period)),
+    ...services.flatMap(service => failoverPeriods(observations, service))
   ]
   const stops = services.flatMap(service => stopPeriods(podsOf(observations, service)).map(period => ({ ...period, service })))
   // Another Service may call the pod that stopped.
@@ -84,6 +90,19 @@ function totalLossPeriods(observations: Observations, incident: Incident): Perio
   })
 }
 
+/** The application moves such a Service by writing its endpoints, or by changing the labels of its pods. */
+function failoverPeriods(observations: Observations, service: Service): Period[] {
+  const isRelabelled = ({ pod, states }: PodHistory): boolean =>
+    states.some(({ labels }) => !isSelectedBy(service, pod.metadata.namespace, labels))
+  if (!hasOwnEndpoints(service) && !podsOf(observations, service).some(isRelabelled)) return []
+  return observations.incidents.map(incident => ({
+    atMs: incident.atMs,
+    untilMs: settledMs(observations, incident) + failoverMs,
+    cause: cost('failover'),
+    service
+  }))
+}
+
 /** A workload that is stuck explains the calls to a Service that it left without a pod. */
 function stallPeriods(observations: Observations, cause: Cause): Period[] {
   const { services, incidents } = observations
@@ -110,11 +129,17 @@ function restartPeriods({ incidents }: Observations, history: PodHistory): Omit<
 
 const probeRestartPeriods = (observations: Observations, service: Service): Period[] =>
   podsOf(observations, service).flatMap(history => {
-    const [cause] = findProbeRestarts([history.pod], observations.events)
+    const [cause] = wasPaused(observations, history) ? [] : findProbeRestarts([history.pod], observations.events)
     return cause === undefined ? [] : restartPeriods(observations, history).map(period => ({ ...period, cause, service }))
   })
 
-const clusterWideCosts = { cluster: 'cluster-restart', split: 'network-split', dns: 'dns-outage', replace: 'all-pods-replaced' } as const
+const clusterWideCosts = {
+  cluster: 'cluster-restart',
+  split: 'network-split',
+  dns: 'dns-outage',
+  api: 'api-outage',
+  replace: 'all-pods-replaced'
+} as const
 
 /** These periods cover all Services, because each may depend on the pods that were hit. */
 function incidentCostPeriods(observations: Observations, incident: Incident): Period[] {

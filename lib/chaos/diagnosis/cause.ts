@@ -64,6 +64,8 @@ const costs = {
   'cluster-restart': 'Nothing responds while all nodes restart.',
   'all-pods-replaced': 'Nothing responds while all pods are replaced at once.',
   'dns-outage': 'Calls that need a name lookup fail while DNS is down.',
+  'api-outage': 'An application that elects its primary through the API stops while the API is down.',
+  failover: 'A Service that follows a primary fails until the application has chosen a new one.',
   'single-pod-service': 'A Service that selects one of several replicas, such as a primary, fails with that pod.',
   'unready-addresses': 'A Service with publishNotReadyAddresses also sends calls to pods that are not ready.'
 }

@@ -10,7 +10,8 @@ import {
   type Observations,
   serviceName,
   settledMs,
-  timesOfEntering
+  timesOfEntering,
+  wasPaused
 } from './observations.js'
 import { explainTotalLoss, findProbeRestarts } from './pod-causes.js'
 import { findReplicaResets, findStalls } from './workload-causes.js'
@@ -48,7 +49,7 @@ export function diagnose(observations: Observations): Diagnosis {
   const stalls = findStalls(observations)
   for (const cause of [
     ...findProbeRestarts(
-      pods.map(({ pod }) => pod),
+      pods.flatMap(history => (wasPaused(observations, history) ? [] : history.pod)),
       events
     ),
     ...stalls,

@@ -5,13 +5,15 @@ export { type DiagnosedCause, type Diagnosis, diagnose } from './diagnose.js'
 export {
   type FailedServiceCall,
   type FinalState,
+  hasOwnEndpoints,
   type Incident,
   isCoveredBy,
   isSelectedBy,
   objectName,
   PodHistories,
   scaleTargetName,
-  serviceName
+  serviceName,
+  workloadName
 } from './observations.js'
 export { findBlockage } from './obstacles.js'
 export { findProbeRestarts } from './pod-causes.js'

@@ -38,11 +38,12 @@ export interface FinalState {
  * all pods of a workload, and `change` is another write to the API.
  */
 export interface Incident {
-  readonly kind: 'pod' | 'node' | 'cluster' | 'split' | 'dns' | 'drain' | 'replace' | 'change'
+  readonly kind: 'pod' | 'node' | 'cluster' | 'split' | 'dns' | 'api' | 'drain' | 'replace' | 'change'
   readonly atMs: number
   readonly untilMs: number
   /** The names of nodes, or `NAMESPACE/NAME` for pods. */
   readonly targets: readonly string[]
+  readonly isPause?: boolean
   readonly hasFailed?: boolean | undefined
   /** The numbers of replicas in the applied manifests, by workload. */
   readonly replicas?: ReadonlyMap<string, number | undefined>
@@ -136,6 +137,9 @@ export const isSelectedBy = ({ metadata, spec }: Service, namespace: string | un
   Object.keys(spec?.selector ?? {}).length > 0 &&
   matchesLabels(selectorOfMap(spec.selector ?? {}), labels ?? {})
 
+/** Whether the application writes the Service's endpoints. */
+export const hasOwnEndpoints = ({ spec }: Service): boolean => spec.type !== 'ExternalName' && Object.keys(spec.selector ?? {}).length === 0
+
 const selectedPods = new WeakMap<Service, { readonly all: readonly PodHistory[]; readonly selected: readonly PodHistory[] }>()
 
 /** Returns the pods that the Service selected at any time. */
@@ -161,6 +165,10 @@ export const backendsAt = (observations: Observations, service: Service, atMs: n
 
 export const isHit = ({ kind, targets }: Incident, { pod: { metadata, spec } }: PodHistory): boolean =>
   targets.includes(kind === 'pod' ? `${metadata.namespace}/${metadata.name}` : (spec.nodeName ?? ''))
+
+/** A liveness probe is right to restart a pod that a fault has frozen. */
+export const wasPaused = ({ incidents }: Observations, history: PodHistory): boolean =>
+  incidents.some(incident => incident.isPause === true && isHit(incident, history))
 
 /** Returns the start of the first incident that begins after this one has ended. Faults within a second count as one. */
 export const nextIncidentMs = ({ incidents }: Observations, { untilMs }: Incident): number =>

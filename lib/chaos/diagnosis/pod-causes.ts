@@ -80,7 +80,7 @@ function explainPlacement({ kind }: Incident, backends: readonly PodHistory[], i
 }
 
 function isTotalLoss(observations: Observations, incident: Incident, service: Service, backends: readonly PodHistory[]): boolean {
-  if (['cluster', 'split', 'dns', 'replace'].includes(incident.kind)) return false
+  if (['cluster', 'split', 'dns', 'api', 'replace'].includes(incident.kind)) return false
   if (incident.kind !== 'change' && !backends.every(backend => isHit(incident, backend))) return false
   if (incident.kind === 'pod' || incident.kind === 'node') return true
   // A budget or a rolling update can keep the last old pod until a new one is ready.

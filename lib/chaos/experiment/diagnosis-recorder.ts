@@ -133,7 +133,8 @@ function toIncident({ step, targets, atMs, untilMs, hasFailed }: StepPeriod, nod
   const hitNodes = nodes.filter(node => targets.includes(node))
   if (hitNodes.length > 0) return incident(hitNodes.length === nodes.length ? 'cluster' : 'node', hitNodes)
   if (targets.includes('root/dns')) return incident('dns')
+  if (targets.some(target => target.endsWith('/apiserver'))) return incident('api')
   const pods = targets.filter(target => target.startsWith('pod/')).map(target => target.slice('pod/'.length))
   const keys = pods.map(pod => (pod.includes('/') ? pod : `default/${pod}`))
-  return keys.length === 0 ? undefined : incident('pod', keys)
+  return keys.length === 0 ? undefined : { ...incident('pod', keys), isPause: step.fault.action === 'pause' }
 }

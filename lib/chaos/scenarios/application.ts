@@ -35,6 +35,8 @@ export interface Application {
   readonly manifests: readonly PreparedManifest[]
   readonly workloads: readonly Workload[]
   readonly services: readonly Service[]
+  /** The Services that lead to one of several replicas, such as the primary, or whose endpoints the application writes. */
+  readonly primaryServices: readonly Service[]
   readonly budgets: readonly PodDisruptionBudget[]
   /** The probes, as in an experiment. */
   readonly probes: readonly object[]
@@ -46,6 +48,8 @@ export interface Workload extends ApiObject {
   readonly spec: Partial<Pick<Deployment['spec'], 'replicas' | 'paused' | 'minReadySeconds' | 'template' | 'selector' | 'strategy'>> &
     Partial<Pick<StatefulSet['spec'], 'updateStrategy' | 'volumeClaimTemplates'>>
   readonly status?: Partial<DaemonSet['status']>
+  /** True if an operator created it. It may then be a custom resource that stands for its pods. */
+  readonly isCreated?: boolean
 }
 
 const workloadKinds = [

@@ -4,11 +4,13 @@
 import { isMap } from '../../kubernetes/object/index.js'
 import { formatYaml } from '../../kubernetes/yaml/index.js'
 import { type Application, hasClaims, readyWithinMs, replicasOf, type ScenarioSettings, templateOf, type Workload } from './application.js'
+import { lagThenKillPrimary, pausePrimary, splitNodes, stopApi } from './failover-steps.js'
 import { clusterFields, nodeNamesOf } from './setup/cluster-plan.js'
 import type { Setup } from './setup/setup.js'
 import {
   applyAfterScaling,
   drainNodes,
+  healthOf,
   killPods,
   loseNodeForGood,
   loseNodes,
@@ -19,7 +21,6 @@ import {
   rollOut,
   type StepContext,
   seconds,
-  splitNodes,
   stopDns
 } from './steps.js'
 
@@ -31,7 +32,7 @@ export interface Scenario {
   /** Short scenarios start last, so that parallel jobs end at about the same time. */
   readonly isShort?: boolean
   readonly serviceProbeFields?: object
-  /** True if its outages last a minute in the simulator, so that fewer calls show them. */
+  /** True if its outages last a minute in the simulator, so that fewer calls show them. With a workload, it starts first. */
   readonly hasLongOutages?: boolean
   /** True if the simulated cluster needs two nodes in each zone. */
   readonly needsLargeZones?: boolean
@@ -113,7 +114,15 @@ export const scenarios: readonly Scenario[] = [
     steps: context => loseNodes(context, { action: 'partition' }),
     hasLongOutages: true
   },
-  { name: 'split-brain', question: 'Does the data survive when each node in turn is cut off from the other workers?', steps: splitNodes },
+  {
+    name: 'split-brain',
+    question: 'Does the data survive when each node in turn is cut off from the other workers?',
+    steps: splitNodes,
+    hasLongOutages: true
+  },
+  { name: 'replica-lag', question: 'Does the data survive when replication lags and then the primary dies?', steps: lagThenKillPrimary },
+  { name: 'pod-pauses', question: 'Does the data survive when the primary is paused beyond its lease?', steps: pausePrimary },
+  { name: 'api-down', question: 'Does the data survive an outage of the API?', steps: stopApi },
   { name: 'dns-down', question: 'Does the application survive a DNS outage?', steps: stopDns, serviceProbeFields: { dns: false } },
   {
     name: 'restart-all',
@@ -155,7 +164,7 @@ export function formatScenarioFile({ scenario, seed, subject }: ScenarioRun, app
   const isSimulated = settings.host === 'simulator'
   const nodesMin = isSimulated && scenario.needsLargeZones === true && settings.nodes === undefined ? 2 * setup.plan.zones.length : 0
   const plan = { ...setup.plan, nodes: Math.max(setup.plan.nodes, nodesMin) }
-  const steps = scenario.steps({ ...application, ...settings, nodes: nodeNamesOf(plan), zones: plan.zones, subject })
+  const steps = scenario.steps({ ...settings, ...application, nodes: nodeNamesOf(plan), zones: plan.zones, subject })
   if (steps.length === 0) return undefined
   const { manifests: nodes, ...cluster } = clusterFields(plan, settings)
   // The user's probes come last, and keep their own rate.
@@ -163,12 +172,14 @@ export function formatScenarioFile({ scenario, seed, subject }: ScenarioRun, app
     isSimulated && scenario.hasLongOutages === true && index < probes.length - settings.probes.length
   const adapt = (probe: object, index: number): object =>
     'command' in probe ? probe : { ...probe, ...scenario.serviceProbeFields, ...(isSlowed(index) && { every: '500ms' }) }
+  const created = workloads.filter(({ isCreated }) => isCreated)
   const fields = {
     question: scenario.question,
     seed,
     ...cluster,
     manifests: nodes.length === 0 ? manifestsFile : [...nodes, manifestsFile],
     readyWithin: seconds(readyWithinMs(workloads, settings) + 3 * startupMs),
+    ...(created.length > 0 && { ready: created.map(healthOf) }),
     diagnose: true,
     ...(probes.length > 0 && { probes: probes.map(adapt) }),
     steps: [settings.workload === undefined ? { wait: '1s' } : { wait: { writes: 10 } }, ...steps, { wait: '3s' }]

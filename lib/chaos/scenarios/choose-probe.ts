@@ -14,8 +14,14 @@ const listenWithinMs = 45_000
 /** A server may respond with errors until the Services that it calls are up. */
 const serverErrorMs = 10_000
 
-/** Returns the probe's fields, or why the Service is not called. Throws an Error if no port of a running program responds. */
-export function* chooseProbe(host: ExperimentHost, service: Service, backend: Pod, warnings: string[]): Task<object | string> {
+/** Returns the probe's fields, or why the Service is not called. Throws an Error if no port of a required one responds. */
+export function* chooseProbe(
+  host: ExperimentHost,
+  service: Service,
+  backend: Pod,
+  warnings: string[],
+  isRequired = true
+): Task<object | string> {
   const tcpPorts = (service.spec.ports ?? []).filter(({ protocol = 'TCP' }) => protocol === 'TCP')
   const ports = tcpPorts.every(isForMetrics) ? tcpPorts : tcpPorts.filter(port => !isForMetrics(port))
   if (ports.length === 0) return 'has no TCP port'
@@ -40,6 +46,7 @@ export function* chooseProbe(host: ExperimentHost, service: Service, backend: Po
     }
     if (isSimulated)
       return service.spec.internalTrafficPolicy === 'Local' ? 'only serves some nodes' : 'has no endpoint with its targetPort'
+    if (host.nowMs() >= deadlineMs && !isRequired) return `does not respond (${reason})`
     if (host.nowMs() >= deadlineMs)
       throw new Error(
         `${serviceName(service)} does not respond after ${formatDuration(listenWithinMs)} without faults: ${reason}. Check its targetPort.`

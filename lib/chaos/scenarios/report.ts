@@ -4,7 +4,7 @@ import { acceptedLines, type Finding, findingsText, type Judgement, judge, merge
 import { formatJunitXml, type TestCase } from '../../junit/index.js'
 import { firstNames, formatCount, formatDuration, toPrintable, wrapText } from '../../runtime/std/index.js'
 import type { DiagnosedCause } from '../diagnosis/index.js'
-import { causeFinding, type JudgedReport, type JudgeOptions } from '../experiment/index.js'
+import { causeFinding, type JudgedReport, type JudgeOptions, workloadRemarks } from '../experiment/index.js'
 import { idOf } from './patches/proposals.js'
 
 export interface ScenarioResult {
@@ -153,15 +153,27 @@ const marks = { passed: 'ok', failed: 'FAILED', error: 'no verdict' }
 
 export const scenariosTable = ({ scenarios }: ScenariosReport): [head: string[], rows: string[][]] => [
   ['SCENARIO', 'FAILED CALLS', 'AVOIDABLE', 'LONGEST OUTAGE', 'RECOVERY', 'RESULT'],
-  scenarios.map(({ name, result, calls, failedCalls, avoidableCalls, longestOutageMs, recoveryMs, report }) => [
-    name,
-    `${failedCalls} of ${calls}`,
-    String(avoidableCalls),
-    failedCalls === 0 ? '-' : formatDuration(longestOutageMs),
-    recoveryMs === null ? '-' : formatDuration(recoveryMs),
-    result === 'passed' && report.accepted.length > 0 ? 'accepted' : marks[result]
-  ])
+  scenarios.map(({ name, result, calls, failedCalls, avoidableCalls, longestOutageMs, recoveryMs, report: { accepted, workload } }) => {
+    // The workload's writes are calls too.
+    const { acknowledged = 0, indeterminate = 0, failed = 0 } = workload?.writes ?? {}
+    const outageMs = Math.max(longestOutageMs, workload?.outages.longestMs ?? 0)
+    return [
+      name,
+      `${failedCalls + indeterminate + failed} of ${calls + acknowledged + indeterminate + failed}`,
+      String(avoidableCalls),
+      failedCalls + outageMs === 0 ? '-' : formatDuration(outageMs),
+      recoveryMs === null ? '-' : formatDuration(recoveryMs),
+      result === 'passed' && accepted.length > 0 ? 'accepted' : marks[result]
+    ]
+  })
 ]
+
+function describeData({ name, report: { workload } }: ScenarioResult): string[] {
+  if (workload === undefined) return []
+  const { summary, outages } = workload
+  const outage = outages.count === 0 ? [] : [`no write succeeded for ${formatDuration(outages.totalMs)}`]
+  return [[`${name}: ${summary}`, ...outage, ...workloadRemarks(workload)].join('\n')]
+}
 
 /** Formats what follows the table, without the `errors`. */
 export function scenariosText(report: ScenariosReport, width: number): string {
@@ -172,10 +184,7 @@ export function scenariosText(report: ScenariosReport, width: number): string {
   const paragraphs = [
     findings.length === 0 ? [] : ['What the manifests could avoid', findingsText(findings)],
     acceptedLines(accepted),
-    list(
-      'Data',
-      scenarios.flatMap(({ name, report: { workload } }) => (workload === undefined ? [] : `${name}: ${workload.summary}`))
-    ),
+    list('Data', scenarios.flatMap(describeData)),
     costs.length === 0 ? [] : [wrapText(`Kubernetes always costs some calls: ${costs.join(', ')}.`, width)],
     list('Assumptions', report.assumptions ?? []),
     list('Limits of this run', report.warnings)

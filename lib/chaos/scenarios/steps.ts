@@ -16,7 +16,7 @@ import {
 } from './application.js'
 import { isAutoscalerOf } from './manifests.js'
 
-export interface StepContext extends Omit<Application, 'probes'>, Omit<ScenarioSettings, 'nodes' | 'zones' | 'probes'> {
+export interface StepContext extends Application, Omit<ScenarioSettings, 'nodes' | 'zones' | 'probes'> {
   readonly nodes: readonly string[]
   readonly zones: readonly string[]
   /** The workload that this run of the scenario is about. */
@@ -25,6 +25,7 @@ export interface StepContext extends Omit<Application, 'probes'>, Omit<ScenarioS
 
 /** Real programs need time to fail over, whereas stand-ins only need to be called a few more times. */
 const faultMsDefault = { 'stand-in': 6_000, runc: 20_000 }
+export const failoverMs = 60_000
 const dnsOutageMsMax = 60_000
 /** This covers the first three crash back-offs for real programs, and the first two for stand-ins. */
 const recoveryMsMin = { 'stand-in': 45_000, runc: 120_000 }
@@ -35,13 +36,15 @@ const statusLag = { wait: '2s' }
 
 export const seconds = (ms: number): string => `${Math.ceil(Math.min(ms, durationMsMax) / 1_000)}s`
 
-const namespaceOf = ({ metadata: { namespace = 'default' } }: Pick<Workload, 'metadata'>): object =>
+export const namespaceOf = ({ metadata: { namespace = 'default' } }: Pick<Workload, 'metadata'>): object =>
   namespace === 'default' ? {} : { namespace }
-const selectorOf = (workload: Workload): string =>
+export const selectorOf = (workload: Workload): string =>
   Object.entries(labelsOf(workload))
     .map(([key, value]) => `${key}=${value}`)
     .join(',')
 export const nameOf = ({ kind, metadata }: Pick<Workload, 'kind' | 'metadata'>): string => `${kind.toLowerCase()}/${metadata.name}`
+export const podTargetOf = (workload: Workload): string =>
+  `pod/${workload.metadata.namespace}/${workload.kind === 'Pod' ? workload.metadata.name : selectorOf(workload)}`
 const distinct = (steps: readonly object[]): object[] => [...new Map(steps.map(step => [JSON.stringify(step), step])).values()]
 const recoveryMs = ({ runtime, startupMs }: StepContext): number => recoveryMsMin[runtime] + 2 * startupMs
 
@@ -62,14 +65,32 @@ function replacementMs({ startupMs, host }: StepContext, workload: Workload, pod
 const longestReplacementMs = (context: StepContext, pods: (workload: Workload) => number): number =>
   Math.max(...context.workloads.map(workload => replacementMs(context, workload, pods(workload))))
 
-function awaitRecovery(context: StepContext, workloads = context.workloads, extraMs = 0): object[] {
+export function awaitRecovery(context: StepContext, workloads = context.workloads, extraMs = 0): object[] {
   const within = seconds(recoveryMs(context) + backOffMs(context) + extraMs)
-  const waits = workloads.map(workload => {
-    const get = workload.kind === 'Pod' ? nameOf(workload) : `${workload.kind.toLowerCase()}s`
-    return { wait: { get, ...namespaceOf(workload), healthy: true }, within }
-  })
-  return [statusLag, ...distinct(waits), ...(context.workload === undefined ? [] : [{ wait: { writes: 5 }, within }])]
+  return [
+    statusLag,
+    ...distinct(workloads.map(workload => ({ wait: healthOf(workload), within }))),
+    ...(context.workload === undefined ? [] : [{ wait: { writes: 5 }, within }]),
+    // All pods can be ready before one of them is the primary.
+    ...(context.primaryServices.length > 0 && context.probes.length > 0 ? [{ wait: { calls: 3 }, within }] : [])
+  ]
 }
+
+/** Returns the condition that the workload is healthy. An operator may replace its objects, so only their pods count. */
+export function healthOf(workload: Workload): object {
+  const isGroup = workload.isCreated === true && workload.kind !== 'Pod'
+  const get = workload.kind === 'Pod' ? nameOf(workload) : isGroup ? 'pods' : `${workload.kind.toLowerCase()}s`
+  return { get, ...namespaceOf(workload), healthy: true, ...(isGroup && { selector: selectorOf(workload), atLeast: replicasOf(workload) }) }
+}
+
+/** Keeps a fault up. A data workload shows whether the application has failed over by then, and it gets longer if not. */
+export function holdFault(context: StepContext): object[] {
+  const { workload, faultMs, workloads } = context
+  const mayFailOver = workload !== undefined && faultMs === undefined && workloads.reduce((pods, each) => pods + replicasOf(each), 0) > 1
+  return [{ wait: seconds(nodeLossMs(context)) }, ...(mayFailOver ? [{ wait: { failover: true }, within: seconds(failoverMs) }] : [])]
+}
+
+export const heal = (id: string): object => ({ fault: { action: 'heal', targets: [id] } })
 
 /** Workloads behind the same Service take turns, because they may be each other's replicas. */
 export function killPods(context: StepContext): object[] {
@@ -81,14 +102,12 @@ export function killPods(context: StepContext): object[] {
     if (turn === undefined) turns.push([workload])
     else turn.push(workload)
   }
-  const kill = (workload: Workload): object => {
-    const { namespace, name } = workload.metadata
-    return { fault: { action: 'kill', targets: [`pod/${namespace}/${workload.kind === 'Pod' ? name : selectorOf(workload)}`], pick: 1 } }
-  }
+  const kill = (workload: Workload): object => ({ fault: { action: 'kill', targets: [podTargetOf(workload)], pick: 1 } })
   return turns.flatMap(turn => [{ together: turn.map(kill) }, ...awaitRecovery(context)])
 }
 
-export const canRollOut = ({ kind, spec }: Workload): boolean =>
+export const canRollOut = ({ kind, spec, isCreated }: Workload): boolean =>
+  isCreated !== true &&
   ['Deployment', 'StatefulSet', 'DaemonSet'].includes(kind) &&
   spec.paused !== true &&
   spec.updateStrategy?.type !== 'OnDelete' &&
@@ -148,7 +167,7 @@ export function drainNodes(context: StepContext, isUpgrade = false): object[] {
       : recoveryMs(context) + longestReplacementMs(context, podsPerNode)
   const recovery = awaitRecovery(
     context,
-    workloads.filter(({ kind }) => kind !== 'Pod')
+    workloads.filter(({ kind, isCreated }) => kind !== 'Pod' || isCreated)
   )
   return nodes.flatMap(node => [
     { drain: node, within: seconds(withinMs), ...(host === 'simulator' && { continueOnFailure: true }) },
@@ -162,8 +181,8 @@ export const powerLoss = { action: 'kill', power: true, stayDown: true }
 const lose = (context: StepContext, fault: object, id: string, nodes: object): object[] => [
   { fault: { ...fault, id } },
   { wait: { ...nodes, condition: 'Ready=Unknown' }, within: '90s' },
-  { wait: seconds(nodeLossMs(context)) },
-  { fault: { action: 'heal', targets: [id] } },
+  ...holdFault(context),
+  heal(id),
   { wait: { ...nodes, condition: 'Ready' } },
   ...awaitRecovery(context)
 ]
@@ -230,13 +249,6 @@ export function applyAfterScaling(context: StepContext): object[] {
     { wait: '15s' }
   ]
 }
-
-/** Each side keeps DNS and its clients, so both can accept writes. Only a workload can show what that does. */
-export const splitNodes = (context: StepContext): object[] =>
-  (context.workload === undefined ? [] : context.nodes).flatMap(node => {
-    const [others, duration] = [context.nodes.filter(other => other !== node).join(','), seconds(nodeLossMs(context))]
-    return [{ fault: { action: 'partition', targets: [node, others], for: duration } }, { wait: duration }, ...awaitRecovery(context)]
-  })
 
 type FaultTiming = Pick<ScenarioSettings, 'runtime' | 'faultMs'>
 

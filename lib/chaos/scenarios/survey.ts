@@ -4,10 +4,19 @@ import type { Event, Pod, PodDisruptionBudget, Service } from '../../kubernetes/
 import type { ApiObject } from '../../kubernetes/object/index.js'
 import { isTransientHook } from '../../manifests/index.js'
 import { firstNames } from '../../runtime/std/index.js'
-import { type DiagnosedCause, findProbeRestarts, isSelectedBy, serviceName } from '../diagnosis/index.js'
+import {
+  type DiagnosedCause,
+  findProbeRestarts,
+  hasOwnEndpoints,
+  isSelectedBy,
+  objectName,
+  serviceName,
+  workloadName
+} from '../diagnosis/index.js'
 import {
   ExperimentApiClient,
   type ExperimentHost,
+  findEndpointPods,
   install,
   isWebhookConfiguration,
   probesMax,
@@ -17,6 +26,7 @@ import {
 } from '../experiment/index.js'
 import { type Application, isWorkload, objectsOf, replicasOf, type ScenarioSettings, type Workload } from './application.js'
 import { chooseProbe } from './choose-probe.js'
+import { awaitCreatedWorkloads, isOfApplication } from './created-workloads.js'
 import { clusterFields } from './setup/cluster-plan.js'
 import type { Setup } from './setup/setup.js'
 import { awaitStartup, StartupError } from './startup.js'
@@ -35,8 +45,10 @@ export interface SurveyResult {
 const standInProbeWarning =
   'The probe ran against a stand-in, which lacks many paths and commands of the real image. Confirm it with --runtime runc.'
 /** All probes of a scenario together make about this many calls, unless that leaves one with less than one call a second. */
-const callsPerSecond = 10
+const callsPerSecond = { alone: 10, withWorkload: 2 }
 const threadProbesMax = 50
+const electionMs = 20_000
+const endpointsPollMs = 500
 const listedNamesMax = 5
 
 export function* surveyApplication(host: ExperimentHost, setup: Setup): Task<SurveyResult> {
@@ -68,6 +80,7 @@ export function* surveyApplication(host: ExperimentHost, setup: Setup): Task<Sur
     yield* awaitStartup(host, client, setup)
     const found = yield* inspect(host, client, {
       manifests: objectsOf(manifests.filter(manifest => !isTransientHook(manifest))),
+      created: yield* awaitCreatedWorkloads(host, client, setup),
       settings,
       warnings
     })
@@ -83,25 +96,62 @@ export function* surveyApplication(host: ExperimentHost, setup: Setup): Task<Sur
   }
 }
 
+interface Inspection {
+  readonly manifests: readonly ApiObject[]
+  readonly created: readonly Workload[]
+  readonly settings: ScenarioSettings
+  readonly warnings: string[]
+}
+
 function* inspect(
   host: ExperimentHost,
   client: ExperimentApiClient,
-  {
-    manifests,
-    settings,
-    warnings
-  }: { readonly manifests: readonly ApiObject[]; readonly settings: ScenarioSettings; readonly warnings: string[] }
+  inspection: Inspection
 ): Task<Omit<Application, 'startupMs' | 'manifests'>> {
-  const workloads = (yield* readBack<Workload>(client, manifests.filter(isWorkload))).filter(workload => replicasOf(workload) > 0)
+  const { manifests, created, settings } = inspection
+  const workloads = [...(yield* readBack<Workload>(client, manifests.filter(isWorkload))), ...created].filter(
+    workload => replicasOf(workload) > 0
+  )
   if (workloads.length === 0)
     throw new Error('the manifests run no pods: include a Deployment, StatefulSet or DaemonSet that is not scaled to zero')
-  const services = yield* readBack<Service>(
-    client,
-    manifests.filter(({ apiVersion, kind }) => apiVersion === 'v1' && kind === 'Service')
+  const written = new Set(manifests.map(objectName))
+  const services = (yield* client.listAll<Service>('services')).filter(
+    service => written.has(objectName(service)) || (settings.runtime === 'runc' && isOfApplication(service))
   )
-  const probes = yield* chooseProbes(host, { services, pods: yield* client.listAll<Pod>('pods') }, settings, warnings)
+  const pods = yield* client.listAll<Pod>('pods')
+  const backends = new Map<Service, readonly Pod[]>()
+  for (const service of services) {
+    const selected = pods.filter(
+      ({ metadata, spec }) =>
+        (spec.restartPolicy === 'Always' || created.length > 0) && isSelectedBy(service, metadata.namespace, metadata.labels)
+    )
+    const isWritten = host.name === 'threads' && hasOwnEndpoints(service)
+    backends.set(service, isWritten ? yield* awaitEndpointPods(host, client, service, settings) : selected)
+  }
+  const leadsToPrimary = (service: Service): boolean => {
+    const [pod, second] = backends.get(service) ?? []
+    if (pod === undefined || settings.runtime !== 'runc') return false
+    const hasSiblings = pods.some(other => other !== pod && workloadName(other) === workloadName(pod))
+    const isForOnePod = Object.values(service.spec.selector ?? {}).includes(pod.metadata.name ?? '')
+    return hasOwnEndpoints(service) || (second === undefined && hasSiblings && !isForOnePod)
+  }
+  const probes = yield* chooseProbes(host, backends, inspection)
   const budgets = yield* client.listAll<PodDisruptionBudget>('poddisruptionbudgets')
-  return { workloads, services, budgets, probes }
+  return { workloads, services, primaryServices: services.filter(leadsToPrimary), budgets, probes }
+}
+
+/** The pods may be ready before they have elected the one that writes the endpoints. */
+function* awaitEndpointPods(
+  host: ExperimentHost,
+  client: ExperimentApiClient,
+  { metadata, spec }: Service,
+  { runtime }: ScenarioSettings
+): Task<Pod[]> {
+  const deadlineMs = host.nowMs() + (runtime === 'runc' && spec.ports?.length ? electionMs : 0)
+  for (; ; yield* sleep(host, endpointsPollMs)) {
+    const pods = yield* findEndpointPods(client, metadata.name, metadata.namespace)
+    if (pods.length > 0 || host.nowMs() >= deadlineMs) return pods as unknown as Pod[]
+  }
 }
 
 /** Charts often include objects for other software, such as a ServiceMonitor. A misspelled built-in kind stays an error. */
@@ -123,22 +173,19 @@ const isFinishedPod = (object: ApiObject): boolean => object.kind === 'Pod' && (
 
 function* chooseProbes(
   host: ExperimentHost,
-  { services, pods }: { readonly services: readonly Service[]; readonly pods: readonly Pod[] },
-  settings: ScenarioSettings,
-  warnings: string[]
+  backends: ReadonlyMap<Service, readonly Pod[]>,
+  { manifests, settings, warnings }: Inspection
 ): Task<object[]> {
   const chosen: object[] = []
   const unprobed: string[] = []
   if (host.name === 'simulator') yield* sleep(host, rulesLagMs)
-  for (const service of services) {
+  for (const [service, [backend]] of backends) {
     const name = serviceName(service)
     const { metadata: own } = service
     if (settings.probes.some(({ call }) => call.command === undefined && call.name === own.name && call.namespace === own.namespace))
       continue
-    const backend = pods.find(
-      ({ metadata, spec }) => spec.restartPolicy === 'Always' && isSelectedBy(service, metadata.namespace, metadata.labels)
-    )
-    const probe = backend === undefined ? 'selects no pod' : yield* chooseProbe(host, service, backend, warnings)
+    const isRequired = !hasOwnEndpoints(service) && manifests.some(object => objectName(object) === name)
+    const probe = backend === undefined ? 'selects no pod' : yield* chooseProbe(host, service, backend, warnings, isRequired)
     if (typeof probe === 'string') unprobed.push(`${name} ${probe}`)
     else chosen.push(probe)
   }
@@ -150,6 +197,6 @@ function* chooseProbes(
     warnings.push('There was no Service to call, so the scenarios only checked that the pods return.')
   }
   if (unprobed.length > 0) warnings.push(`These were not called: ${firstNames(unprobed, listedNamesMax)}.`)
-  const every = `${host.name === 'simulator' ? 100 : 100 * Math.min(10, Math.ceil((10 * count) / callsPerSecond))}ms`
+  const every = `${host.name === 'simulator' ? 100 : 100 * Math.min(10, Math.ceil((10 * count) / callsPerSecond[settings.workload === undefined ? 'alone' : 'withWorkload']))}ms`
   return [...chosen.map(probe => ({ ...probe, every })), ...settings.probes.map(({ fields }) => fields)]
 }

@@ -4,14 +4,15 @@ import { isTransientHook } from '../../manifests/index.js'
 import { firstNames } from '../../runtime/std/index.js'
 import { type Application, imagesOf, objectsOf, type ScenarioSettings } from './application.js'
 import { type Scenario, scenarios } from './catalogue.js'
+import { possiblePrimaries, primariesMax } from './failover-steps.js'
 import { nodeGraceSeconds } from './setup/cluster-plan.js'
-import { canRollOut, dnsOutageMs, livenessMs, nameOf, nodeLossMs, seconds } from './steps.js'
+import { canRollOut, dnsOutageMs, failoverMs, livenessMs, nameOf, nodeLossMs, seconds } from './steps.js'
 
 const listedNamesMax = 4
 const shortName = (image: string): string => image.replace(/^.*\/|@.*/g, '')
 
 export function untestedWarnings(
-  { manifests, workloads, probes }: Application,
+  { manifests, workloads, probes, primaryServices }: Application,
   settings: ScenarioSettings,
   { selected, applied }: Readonly<Record<'selected' | 'applied', readonly Scenario[]>>,
   isSimulated: (image: string) => boolean
@@ -40,8 +41,10 @@ export function untestedWarnings(
       list => `Calls to ${list} only opened a TCP connection, and checked no response.`
     ),
     settings.workload === undefined && settings.host === 'threads' && 'No data was checked. Add --workload.',
-    hasShortGrace &&
-      `A lost node was noticed after ${nodeGraceSeconds}s and returned ${seconds(nodeLossMs(settings))} later (--for). By default, Kubernetes notices it after 50s, and replaces its pods five minutes later.`,
+    ran('replica-lag', 'pod-pauses') &&
+      possiblePrimaries({ workloads, primaryServices }).length > primariesMax &&
+      `Only ${primariesMax} pods were tried as the primary. To name it with podFrom, edit the files of --save.`,
+    hasShortGrace && describeNodeLoss(settings),
     about(
       returnedEarly,
       list => `${list} returned before the slowest liveness probe could fail. Add --for ${seconds(livenessMs(workloads))}.`
@@ -65,4 +68,10 @@ export function untestedWarnings(
     selected.length < scenarios.length && 'Only the chosen scenarios ran.'
   ]
   return warnings.filter(warning => warning !== false)
+}
+
+function describeNodeLoss(settings: ScenarioSettings): string {
+  const awaitsFailover = settings.workload !== undefined && settings.faultMs === undefined
+  const extension = awaitsFailover ? `, or up to ${seconds(failoverMs)} after that to await a failover` : ''
+  return `A lost node was noticed after ${nodeGraceSeconds}s and returned ${seconds(nodeLossMs(settings))} later (--for)${extension}. By default, Kubernetes notices it after 50s, and replaces its pods five minutes later.`
 }

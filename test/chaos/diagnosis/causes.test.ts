@@ -44,7 +44,25 @@ const withPort = service('web', { ports: [{ port: 80 }] })
 const local = service('web', { internalTrafficPolicy: 'Local' })
 const peers = service('web', { publishNotReadyAddresses: true })
 
+const elected = service('db', { selector: undefined })
+
 const cases = {
+  'a Service whose endpoints the application writes gets a minute to fail over': [
+    { incidents: nodeLoss, services: [elected], failedCalls: [5, 25, 85, 95].map(second => call(second, { service: elected })) },
+    { 'no-ready-pod': 2, failover: 2 }
+  ],
+  'an outage of the API excuses calls only while it lasts': [
+    { incidents: [incident('api', 10, 30)], pods: [other], failedCalls: [call(20), call(40)] },
+    { 'api-outage': 1, unexplained: 1 }
+  ],
+  'a liveness probe may restart a paused pod': [
+    {
+      incidents: [{ ...incident('pod', 10, 30, 'default/web-1'), isPause: true }],
+      pods: [pod('web-1', 'a', lost), other],
+      events: [killing]
+    },
+    {}
+  ],
   'a lost node costs calls only until it is noticed': [
     { incidents: nodeLoss, pods: [pod('web-1', 'a', lost), other], failedCalls: [call(9), call(11), call(17), call(20)] },
     { unexplained: 2, 'node-detection': 2 }

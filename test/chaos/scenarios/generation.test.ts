@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { judgeExperiment, readExperiment, readWorkloadFile, rejectedReport } from '../../../lib/chaos/experiment/index.js'
+import { groupCreatedPods } from '../../../lib/chaos/scenarios/created-workloads.js'
 import {
   formatScenarioFile,
   prepareManifests,
@@ -26,14 +27,15 @@ function applicationOf(name) {
     manifests,
     workloads: ofKind('Deployment'),
     services: ofKind('Service'),
+    primaryServices: [],
     budgets: [],
     probes: [{ call: 'service/web' }],
     startupMs: 0
   }
 }
 
-function experimentsOf(name, more = {}) {
-  const application = applicationOf(name)
+function experimentsOf(name, more = {}, found = {}) {
+  const application = { ...applicationOf(name), ...found }
   const setup = setUp(application.manifests, { ...settings, ...more })
   const runs = scenarios.flatMap(scenario => runsOf(scenario, application, setup.settings))
   const texts = runs.map(run => [run.name, formatScenarioFile(run, application, setup)])
@@ -44,10 +46,49 @@ t.test('every scenario is a valid experiment, and a workload reaches each unchan
   t.equal(Object.keys(experimentsOf('one-replica')).length, 10)
   const workload = { image: 'x', check: 'set', write: 'put "$VALUE" # a: {b}\nsync', read: 'no' }
   const experiments = Object.values(experimentsOf('one-replica', { workload }))
-  t.equal(experiments.length, 10)
+  t.equal(experiments.length, 12)
   for (const experiment of experiments) t.hasStrict(experiment, { diagnose: true, workload })
   t.strictSame(readWorkloadFile('w', JSON.stringify({ workload, steps: [] })), workload)
   t.throws(() => readWorkloadFile('w', JSON.stringify({ ...workload, wirte: 1 })), /w:1: wirte/)
+})
+
+const withWorkload = { workload: { image: 'x', check: 'set', client: 'x' } }
+
+t.test('a fault waits for a failover, unless --for sets its length or there is only one pod', async t => {
+  const waiting = (...args) =>
+    Object.entries(experimentsOf(...args)).flatMap(([name, { steps }]) => (steps.some(({ verb }) => verb === 'awaitFailover') ? name : []))
+  t.strictSame(waiting('one-node', withWorkload), ['node-dies', 'partition', 'split-brain', 'replica-lag', 'pod-pauses'])
+  t.strictSame(
+    [waiting('one-node'), waiting('one-node', { ...withWorkload, faultMs: 1_000 }), waiting('one-replica', withWorkload)].flat(),
+    []
+  )
+})
+
+t.test('the primary is the pod behind its Service, or else each pod in turn', async t => {
+  const paused = found =>
+    experimentsOf('one-replica-fixed', withWorkload, found)['pod-pauses'].steps.flatMap(({ targetCommands = [] }) =>
+      targetCommands.map(({ selection }) => `${selection.resource} ${selection.index}`)
+    )
+  t.strictSame([paused({}), paused({ primaryServices: applicationOf('one-node').services })], [['pods 0', 'pods 1'], ['services 0']])
+})
+
+t.test("an operator's pods are awaited and killed by the labels that they share, but not rolled out", async t => {
+  const pod = (kind, role) => ({
+    metadata: {
+      name: role,
+      namespace: 'shop',
+      labels: { app: 'db', role, hash: '1' },
+      ownerReferences: [{ kind, name: 'db', controller: true }]
+    },
+    spec: { containers: [] }
+  })
+  const pods = [pod('Cluster', 'primary'), pod('Cluster', 'replica'), pod('Job', 'init'), pod('StatefulSet', 'known')]
+  const {
+    rollout,
+    'pod-dies': { ready, steps }
+  } = experimentsOf('one-node', {}, { workloads: groupCreatedPods(pods, new Set(['statefulset/db.shop'])) })
+  t.strictSame([rollout, steps[1].steps.map(({ fault }) => fault.targets)], [undefined, [['pod/shop/app=db']]])
+  t.match(ready, [{ name: /at least 2/ }])
 })
 
 t.test('a rollout gets no spare node', async t => {
