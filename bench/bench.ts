@@ -41,6 +41,7 @@ const scenarios: Readonly<Record<string, () => Promise<Scenario>>> = {
   versions: async () => (await import('./compare-checkouts.js')).versions,
   failover: async () => (await import('./failover.js')).failover,
   scenarios: async () => (await import('./standard-scenarios.js')).standardScenarios,
+  workload: async () => (await import('./data-workload.js')).dataWorkload,
   outages: async () => (await import('./outages/outages.js')).outages,
   machines: async () => (await import('./multi-machine-cluster.js')).machines,
   elections: async () => (await import('./elections-under-load.js')).elections,
