@@ -1,4 +1,4 @@
-// Formats a report as text, 80 columns wide. Findings come first, and the verdict last.
+// Formats a report as text, 80 columns wide. What happens without faults comes first, then the findings, and the verdict last.
 //
 // Ids, paths and commands are never wrapped, so they can be pasted. User-supplied text never starts a line.
 
@@ -16,6 +16,7 @@ export function formatReportText(report: Report, { listsUnused = false } = {}): 
   if (report.error !== undefined) return formatError(report.error)
   const { findings, unconfirmed, notes, accepted, notFound, plans, ended } = report
   const sections = [
+    list('Without faults', report.facts ?? []),
     ...findings.map((finding, index) => findingLines(`FINDING ${index + 1}`, finding)),
     ...unconfirmed.map(finding => findingLines('UNCONFIRMED', finding)),
     findings.some(({ trace }) => trace !== undefined) ? ['`kabuki playground FILE` shows a trace in your browser.'] : [],

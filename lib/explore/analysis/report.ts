@@ -20,6 +20,8 @@ export interface Report extends Judgement {
   readonly steps: readonly string[]
   /** The number of runs without faults that agree. */
   readonly references: number
+  /** What the runs without faults showed, such as whether the pods became ready. */
+  readonly facts?: readonly string[]
   /** The values that vary between the fault-free runs, and so are not compared. */
   readonly masks: readonly string[]
   /** The differences that a rule excused, with or without a note. */
@@ -109,6 +111,7 @@ export interface ExplorationResult {
     readonly ms: number
     readonly why?: string
   }[]
+  readonly facts?: readonly string[]
   readonly findings: readonly Finding[]
   readonly rights?: PermissionReport
   readonly excused?: readonly string[]
@@ -145,7 +148,7 @@ export const buildErrorReport = (error: ReportedError, tookMs: number): Report =
 
 export function buildExploreReport(exploration: ExplorationResult, options: ReportOptions): Report {
   const { accepted, selection, artifactsOf } = options
-  const { reference, rights, firstOmitted, excused = [] } = exploration
+  const { reference, facts, rights, firstOmitted, excused = [] } = exploration
   const categoryOf = (finding: Finding): string =>
     acceptingIdsOf(finding).some(id => accepted.includes(id)) ? 'accepted' : finding.verdict
   const broadIdNotices = accepted.flatMap(id => {
@@ -171,6 +174,7 @@ export function buildExploreReport(exploration: ExplorationResult, options: Repo
     tookMs: Math.round(exploration.ms),
     steps: reference?.runs[0]?.steps.map(({ name }) => name) ?? [],
     references: reference?.runs.length ?? 0,
+    ...(facts && { facts }),
     masks: reference?.masks ?? [],
     ...{
       findings: findingsIn('finding'),
