@@ -31,6 +31,7 @@ const scenarios: Readonly<Record<string, () => Promise<Scenario>>> = {
   search: async () => (await import('./bug-search.js')).search,
   check: async () => (await import('./history-checker-speed.js')).check,
   explore: async () => (await import('./explore-overhead.js')).explore,
+  operators: async () => (await import('./operators/operators.js')).operators,
   store: async () => (await import('./store.js')).store,
   'store-size': async () => (await import('./store-size.js')).storeSize,
   'full-store': async () => (await import('./full-store.js')).fullStore,
