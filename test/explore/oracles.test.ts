@@ -347,7 +347,7 @@ const bugCases: Record<string, OracleCase> = {
       hasFault || s.operator.put('Widget web', { status: { phase: 'Done' } })
     ],
     expectedKeys: ['differs:widget:default/web:status.phase'],
-    harm: 'missing write: update widgets default/web',
+    harm: 'update widgets default/web, made only 1 of 2 times',
     waits: true
   },
   'an outdated observedGeneration is reported': {

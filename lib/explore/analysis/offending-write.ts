@@ -9,11 +9,12 @@ import { phasesOf, type RunPhase } from './recorded-run.js'
 
 const failuresMin = 3
 
-export function describeOffendingWrite({ normalized, phase, expected }: StepContext, difference: StateDifference): string | undefined {
+export function describeOffendingWrite(context: StepContext, difference: StateDifference): string | undefined {
+  const { normalized, phase, expected } = context
   const { key, path } = difference
   const [{ normalized: referenceRun, step }] = expected.samples
   const describeFailedOrMissing = (write: HistoryEntry | undefined) =>
-    describeFailingRequest(normalized, phase) ?? describeMissingWrite(referenceRun, write)
+    describeFailingRequest(normalized, phase) ?? describeMissingWrite(context, write)
   if (path !== undefined) {
     // If the reference also passed through this value, the problem is the missing write that would have replaced it.
     const isIntermediateValue = findWriteOfValue(referenceRun, step, key, path, difference.actual) !== undefined
@@ -47,8 +48,16 @@ export function describeFailingRequest(normalized: NormalizedRun, { requests }: 
 export const describeWrite = (normalized: NormalizedRun, write: HistoryEntry | undefined): string | undefined =>
   write && normalized.formatRequest(write)
 
-export const describeMissingWrite = (normalized: NormalizedRun, write: HistoryEntry | undefined): string | undefined =>
-  write && `missing write: ${normalized.formatRequest(write)}`
+/** `write` is from the reference. If the run made it as often, its content was wrong. */
+export function describeMissingWrite({ normalized, phase, expected }: StepContext, write: HistoryEntry | undefined): string | undefined {
+  if (write === undefined) return undefined
+  const [sample] = expected.samples
+  const text = sample.normalized.formatRequest(write)
+  const countIn = (run: NormalizedRun, { requests }: RunPhase): number =>
+    requests.filter(entry => entry.changed && run.formatRequest(entry) === text).length
+  const [made, needed] = [countIn(normalized, phase), countIn(sample.normalized, sample.step)]
+  return made === 0 ? `missing write: ${text}` : made < needed ? `${text}, made only ${made} of ${needed} times` : text
+}
 
 /** Finds the operator's last write in the phase that set the field to this value. Creating an object without the field does not count. */
 function findWriteOfValue(

@@ -58,11 +58,11 @@ function checkTooFewDeletions(
   deletions: readonly Deletion[],
   baseline: readonly Deletion[][]
 ): Symptom[] {
-  const { normalized, phase, step, expected, differences } = context
+  const { normalized, phase, step, differences } = context
   if (differences.some(difference => difference.key === key && difference.path === undefined)) return []
   const [first = []] = baseline
   const symptom = (category: string, title: string, write: ObjectLifetime['creation']): Symptom[] => {
-    const describeCause = () => describeMissingWrite(expected.samples[0].normalized, write)
+    const describeCause = () => describeMissingWrite(context, write)
     return [{ oracle: 'counts', id: symptomId(category, key), rank: 'effect', title, line: title, mayHeal: true, harm: describeCause }]
   }
   const objects = normalized.state(phase).get(key)?.objects ?? []
