@@ -210,6 +210,19 @@ t.test('two ignored fields are two findings, unless the operator never updates t
   t.strictSame(plansOf(), [['port', 'type']])
 })
 
+t.test('one field that no object receives is one finding', async t => {
+  const labelled = (labels: object): Work =>
+    both(...['Service web', 'ConfigMap web', 'Secret web'].map(key => put(key, { metadata: { labels } })))
+  const verdict = verdictFor({ a: labelled({ team: 'a' }), b: labelled({ team: 'b' }) })
+  for (const isOneField of [true, false])
+    t.strictSame(
+      mergeUpdateFindings([{ change: { id: 'labels', text: '' }, isOneField, status: 'finding', verdict }], new Set()).map(
+        ({ ids }) => ids.length
+      ),
+      [3]
+    )
+})
+
 t.test('an update is split into one update for each changed field', async t => {
   const pairs = splitByField([{ spec: { a: 1, b: [1], c: 1 } }, { spec: { a: 1, b: [2, 3] } }])
   t.strictSame(

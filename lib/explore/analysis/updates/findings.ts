@@ -41,14 +41,14 @@ export function mergeUpdateFindings(observations: readonly UpdateObservation[], 
       addToMultimap(bugs, causesById.get(symptom.id) as string, { observation, symptom })
     }
   }
-  // Objects of one kind that go wrong in exactly the same updates are built by the same code.
+  // Objects that go wrong in exactly the same updates share a cause, such as labels that are only set at creation.
   const groups = new Map<string, Sighting[][]>()
   for (const [cause, sightings] of bugs) {
     const { observation, symptom } = sightings[0] as Sighting
     const updates = [...new Set(sightings.map(item => observations.indexOf(item.observation)))]
     const { key, path } = symptom.difference ?? {}
     const scope = observation.isOneField ? '' : (path ?? key)
-    addToMultimap(groups, key === undefined ? cause : `${updates} ${key.split(' ')[0]} ${scope}`, sightings)
+    addToMultimap(groups, key === undefined ? cause : `${updates} ${scope}`, sightings)
   }
   return [
     ...[...groups.values()].map(group => findingOf(group.flat(), updatedKeys)),

@@ -220,19 +220,19 @@ export class UpdateTrials {
 
   async #attemptEditOfSample(plan: UpdatePlan & FieldPlanInfo, routes: UpdateRoutes): Promise<UpdateAttempt> {
     const [sample, updated] = await Promise.all([this.#routes.runSample(), this.#routes.runEditOfSample(routes)])
-    const fresh = await this.#runFreshAfter(updated, plan, routes)
+    const fresh = await this.#runFreshAfter(updated, routes)
     this.#fieldNotes.add(plan, evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh], oldFresh: sample }))
     return { verdict: evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh], updated }), fresh, ms: fresh.ms + updated.ms }
   }
 
-  /** A pass needs finished plans. Once the exploration has failed, it is better to try all updates first, since they are cheaper. */
-  async #runFreshAfter(updated: RecordedRun, { mustHaveEffect }: UpdatePlan, routes: UpdateRoutes): Promise<RecordedRun> {
+  /** A pass needs finished plans. Once the exploration has failed, an update that had an effect waits for the other updates. */
+  async #runFreshAfter(updated: RecordedRun, routes: UpdateRoutes): Promise<RecordedRun> {
     const preview = previewUpdate(this.#reference, routes.steps, updated)
     this.#recordWrites(updated, routes, preview === 'applied')
-    const isSuspect = preview === 'wrong' || (preview === 'ignored' && mustHaveEffect)
+    const isSuspect = preview !== 'applied'
     if (isSuspect || !this.#runner.hasFindings || this.#postponed >= postponedMax) return this.#routes.runFresh(routes.fresh, 'first')
     this.#postponed++
-    return this.#routes.runFresh(routes.fresh, preview === 'applied' ? 'last' : 'in-turn').finally(() => this.#postponed--)
+    return this.#routes.runFresh(routes.fresh, 'last').finally(() => this.#postponed--)
   }
 
   async #attempt(routes: UpdateRoutes, priority: JobPriority): Promise<UpdateAttempt> {
