@@ -101,7 +101,7 @@ t.test('without a time limit, the remaining plans run in the order of their step
 })
 
 t.test('only faults that can occur in a real cluster are planned', async t => {
-  const skipping = (runs: RecordedRun[]) => plansFor(runs).flatMap(({ id, skips }) => (skips ? [id] : []))
+  const skipping = (runs: RecordedRun[]) => plansFor(runs).flatMap(({ id, skips, kind }) => (skips && kind !== 'overlap' ? [id] : []))
   t.strictSame(skipping(threeRuns()), ['gap:delete:and:again', 'down:delete:and:again'])
   t.strictSame(skipping(threeRuns({ hasFinalizer: true })), [], 'a finalizer delays a deletion until the operator has seen it')
   const resources = plansFor(threeRuns()).flatMap(({ kind, resource }) => (kind === 'old-list' ? [resource] : []))
@@ -149,4 +149,8 @@ t.test("a plan includes later scenario steps if its fault can leave wrong state 
   t.equal(lastSteps['kill:create:create:configmaps:web:1'], undefined)
   t.equal(lastSteps['lose:create:create:configmaps:web:1'], 'grow')
   t.equal(lastSteps['restart:create'], 'delete')
+})
+
+t.test("only a user's step is applied in the middle of another", async t => {
+  t.strictSame([...new Set(plansFor(threeRuns()).flatMap(({ kind, step }) => (kind === 'overlap' ? step : [])))], ['create'])
 })

@@ -54,7 +54,8 @@ t.test('each step changes the latest version of the custom objects', async t => 
   t.strictSame(stepsAddedTo({ create: { size: 1 }, grow: { size: 2, storage: '1Gi' } }), [
     ['expand-volumes', { size: 2, storage: '2Gi' }],
     ['scale-up', { size: 4, storage: '2Gi' }],
-    ['scale-down', { size: 3, storage: '2Gi' }]
+    ['scale-down', { size: 3, storage: '2Gi' }],
+    ['scale-up-again', { size: 4, storage: '2Gi' }]
   ])
   t.strictSame(stepsAddedTo({ create: { storage: '1Gi' } }), [['expand-volumes', { storage: '2Gi' }]])
 })

@@ -12,6 +12,7 @@ export type PlanKind =
   | 'gap'
   | 'break'
   | 'down'
+  | 'overlap'
   | 'old-list'
   | 'leader'
   | 'drift'
@@ -42,7 +43,7 @@ export interface Plan {
   readonly resource?: string
   /** For `drift`, the child that is deleted or edited after the step has settled. */
   readonly child?: DriftTarget
-  /** If set, the operator never sees the state after `step`. It sees only the state after the following step. */
+  /** If set, the following step is applied before the operator has seen or finished `step`, whose state is not checked. */
   readonly skips?: true
   /** For `break`, how the watches end. */
   readonly how?: 'end' | 'reset' | 'expire' | 'silence'

@@ -12,6 +12,7 @@ import { planIdlePeriods, planSilentWatches } from './fault-plans/idle-periods-a
 import { planKills } from './fault-plans/kill-operator-between-writes.js'
 import { planLostResponsesWithLateWatch } from './fault-plans/lose-response-and-delay-watch.js'
 import { planLostResponses } from './fault-plans/lose-write-response.js'
+import { planOverlaps } from './fault-plans/overlap-steps.js'
 import { planRejectedWrites } from './fault-plans/reject-one-write.js'
 import { planRestarts } from './fault-plans/restart-idle-operator.js'
 import { planStaleLists } from './fault-plans/serve-stale-list.js'
@@ -36,6 +37,7 @@ const planners: readonly Planner[] = [
   planDowntime,
   planRestarts,
   planDrift,
+  planOverlaps,
   planIdlePeriods,
   planSilentWatches
 ]

@@ -27,6 +27,7 @@ export const faultRunners: Readonly<Record<PlanKind, RunFault>> = {
   gap: dropWatchEvents,
   break: breakWatches,
   down: applyWhileDown,
+  overlap: applyDuringWrite,
   'old-list': serveStaleList,
   leader: failOverLeader,
   drift: driftChild,
@@ -126,6 +127,22 @@ async function dropWatchEvents(runner: StepRunner, plan: Plan): Promise<void> {
 async function applyWhileDown(runner: StepRunner, plan: Plan): Promise<void> {
   await runner.operator.kill()
   await applyWhileUnobserved(runner, plan, () => runner.operator.start())
+}
+
+async function applyDuringWrite(runner: StepRunner, plan: Plan): Promise<void> {
+  const [rule, { record }] = [await addWriteRule(runner, plan, { hold: 'after' }), runner]
+  let isHeld = false
+  runner.onRuleFired(rule, () => (isHeld = true))
+  await runner.startStep()
+  await waitUntilIdle(runner)
+  if (isHeld && !record.isApplying) {
+    await recordFiredAtRequest(runner, rule)
+    runner.skipStep()
+    await runner.startStep()
+    await waitUntilQuiet(runner, { isOver: () => !record.isApplying, limitMs: headStartMs })
+  }
+  await rule.heal()
+  await runner.finishStep()
 }
 
 async function breakWatches(runner: StepRunner, plan: Plan): Promise<void> {

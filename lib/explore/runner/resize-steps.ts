@@ -8,11 +8,12 @@ import type { OperatorSettings } from './operator-settings.js'
 import type { WorkloadStep } from './options-progress-and-result.js'
 import { freshSteps, objectsInSteps } from './updates/update-plans.js'
 
-/** The last count differs from the first, so that an operator that misses the middle one still has work to do. */
+/** The count after `scale-down` differs from the first, so that an operator that misses `scale-up` still has work to do. */
 const edits: Readonly<Record<string, (sample: ApiObject, schema: FieldSchema) => ApiObject>> = {
   'expand-volumes': expandVolumes,
   'scale-up': (sample, schema) => scaleBy(sample, schema, 2),
-  'scale-down': (sample, schema) => scaleBy(sample, schema, -1)
+  'scale-down': (sample, schema) => scaleBy(sample, schema, -1),
+  'scale-up-again': (sample, schema) => scaleBy(sample, schema, 1)
 }
 
 export function withResizeSteps(settings: OperatorSettings): OperatorSettings {

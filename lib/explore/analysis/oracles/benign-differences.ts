@@ -44,6 +44,8 @@ export function noteReasonOf(context: StepContext, difference: StateDifference):
     return 'The operator rolled back to the stale state that it saw, then forward again. The revisions record that.'
   if (context.fault === 'drift' && context.normalized.run.plan?.child?.resource === 'jobs.batch' && isInformationalStatus)
     return 'The status reports on a Job that someone else deleted or edited.'
+  if (context.fault === 'overlap' && isInformationalStatus && Number(actual) < Number(expected))
+    return 'The next step saved some work, and the status counts that work.'
   if (isClaimOfTransientPod(context, difference))
     return 'The operator briefly acted on stale state, and a StatefulSet keeps the claims of its pods.'
   return isExplainedByUnseenStep(context, difference, isInformationalStatus)
