@@ -70,3 +70,42 @@ t.test('failed calls excuse a difference, unless the operator does its work desp
   t.equal(accountForFailedCalls(quiet, { ...finding, lines: ['panic: runtime error: nil'] }).verdict, 'finding')
   t.equal(accountForFailedCalls(quiet, { ...finding, run: runWith(deleted) }).verdict, 'finding')
 })
+
+t.test('a pod that keeps its old configuration is a finding, or a note if its program could reload it', async t => {
+  const verdictsOf = (container, after = _ => {}) => {
+    const spec = { restartPolicy: 'Always', containers: [container], volumes: [{ name: 'v', configMap: { name: 'web' } }] }
+    const works = [
+      s => [s.operator.put('ConfigMap web', { data: { level: 'debug' } }), after(s)],
+      s => [
+        s.operator.put('ConfigMap web', { data: { level: 'info' } }),
+        s.kubernetes.put('Pod web-0', { spec, status: { phase: 'Running' } })
+      ]
+    ]
+    return findReferenceDefects(referenceOf(...works), [runWith(...works)])
+      .map(({ verdict }) => verdict)
+      .join()
+  }
+  const variable = key => ({ env: [{ valueFrom: { configMapKeyRef: { name: 'web', key } } }] })
+  const mount = subPath => ({ volumeMounts: [{ name: 'v', subPath }] })
+  const containers = [
+    { envFrom: [{ configMapRef: { name: 'web' } }] },
+    variable('level'),
+    mount('level'),
+    mount(''),
+    variable('other'),
+    mount('other'),
+    {}
+  ]
+  t.strictSame(
+    containers.map(container => verdictsOf(container)),
+    ['finding', 'finding', 'finding', 'note', '', '', '']
+  )
+  t.equal(
+    verdictsOf(variable('level'), s => s.operator.replace('Pod web-0')),
+    ''
+  )
+  t.equal(
+    verdictsOf(variable('level'), s => s.exec('web-0', 'set level')),
+    'note'
+  )
+})

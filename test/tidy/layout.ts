@@ -572,7 +572,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/explore/analysis': {
     imports: ['lib/runtime/std', 'lib/runtime/trace', 'lib/junit', 'lib/kubernetes/object', 'lib/findings'],
-    types: ['lib/kubernetes/apiserver']
+    types: of('kubernetes', 'apiserver kinds')
   },
   'lib/explore/runner': {
     imports: [

@@ -1,17 +1,18 @@
 // Finds the bugs that every run has, and that a comparison with the reference therefore cannot show.
 
-import { addToMultimap } from '../../runtime/std/index.js'
+import { addToMultimap, firstNames } from '../../runtime/std/index.js'
 import { normalizeRun, type Reference } from './fault-free-reference.js'
 import type { Finding } from './findings.js'
 import type { NormalizedRun } from './normalized-run.js'
 import { describeFailingRequest } from './offending-write.js'
 import { symptomId } from './oracle.js'
 import { stuckFinalizersOf } from './oracles/state-mismatch.js'
+import { findOutdatedPods } from './outdated-pods.js'
 import { hasSpdyFallback } from './rbac-usage.js'
 import type { RecordedRun, RecordedStep } from './recorded-run.js'
 import { resourceWithSubresource } from './request-classification.js'
 
-type Defect = Pick<Finding, 'id' | 'oracle' | 'title' | 'lines'>
+type Defect = Pick<Finding, 'id' | 'oracle' | 'title' | 'lines' | 'why'>
 type DefectCheck = (normalized: NormalizedRun, step: RecordedStep) => Defect[]
 
 /** A heartbeat in a status is slower than this. A loop is limited only by the client, whose default is at least 5 requests a second. */
@@ -44,6 +45,22 @@ const findWriteLoops: DefectCheck = (normalized, { requests, ms }) => {
   })
 }
 
+const keysListedMax = 3
+
+/** A defect with a reason is a note. */
+const findOldConfiguration: DefectCheck = (normalized, step) =>
+  findOutdatedPods(normalized, step).map(({ pod, source, keys, through }) => {
+    const why =
+      through === 'a volume'
+        ? 'The files in the pod change, so this is correct if its program reloads them.'
+        : step.commands.length > 0 && 'The operator ran a command in a pod, which may have applied the change.'
+    return {
+      ...{ id: symptomId(why ? 'note:old-config' : 'old-config', source), oracle: 'update', ...(why && { why }) },
+      title: `${pod} ${why ? 'is not restarted after a change of' : 'still runs with the old'} ${source}`,
+      lines: [`the pod reads ${firstNames(keys, keysListedMax)} through ${through}, and was not restarted`]
+    }
+  })
+
 /**
  * `patientRuns` are runs without faults that waited for the full `--patience` after their last step. A defect stays unconfirmed until there
  * is one for its step.
@@ -54,7 +71,7 @@ export function findReferenceDefects(reference: Reference, patientRuns: readonly
   for (const { name } of steps) {
     // A finalizer may wait for an object that a later step deletes.
     const isLastDeletion = name === steps.findLast(({ role }) => role === 'delete')?.name
-    const checks = [findDeniedRequests, findWriteLoops, ...(isLastDeletion ? [findStuckFinalizers] : [])]
+    const checks = [findDeniedRequests, findWriteLoops, findOldConfiguration, ...(isLastDeletion ? [findStuckFinalizers] : [])]
     const runs = [...patientRuns.filter(run => run.steps.at(-1)?.name === name), ...reference.runs]
     const [first = [], ...others] = runs.map(run =>
       run.steps.filter(step => step.name === name).flatMap(step => checks.flatMap(check => check(normalizeRun(reference, run), step)))
@@ -63,7 +80,12 @@ export function findReferenceDefects(reference: Reference, patientRuns: readonly
       if (findings.has(defect.id) || !others.every(defects => defects.some(({ id }) => id === defect.id))) continue
       findings.set(defect.id, {
         ...{ ...defect, ids: [defect.id], step: name, run: runs[0] as RecordedRun, otherPlans: [] },
-        verdict: defect.oracle === 'refusal' || runs.length > reference.runs.length ? 'finding' : 'unconfirmed',
+        verdict:
+          defect.why !== undefined
+            ? 'note'
+            : defect.oracle === 'refusal' || runs.length > reference.runs.length
+              ? 'finding'
+              : 'unconfirmed',
         ...{ withFault: { times: 0, of: 0 }, withoutFault: { times: runs.length, of: runs.length } },
         mayNeedApplication: defect.oracle !== 'refusal'
       })
