@@ -14,7 +14,7 @@ const longTest = { skip: skipUnlessLong, timeout: 600_000 }
  * Explores a generated operator. `reconcile` is the source of a function body that can use `site` and
  * `make(name, data)`. It runs once for each Site that is added.
  */
-function exploreOperator(t: Test, reconcile: string, plans: string[], patienceMs: number) {
+function exploreOperator(t: Test, reconcile: string, plans: string[], patienceMs: number, more = {}) {
   const source = `
     import { setTimeout as sleep } from 'node:timers/promises'
     import { Client } from '${pathToFileURL('dist/lib/testing/client.js')}'
@@ -28,7 +28,15 @@ function exploreOperator(t: Test, reconcile: string, plans: string[], patienceMs
     }
     for await (const { type, object } of client.watch('example.com/v1', 'Site')) if (type === 'ADDED') reconcile(object).catch(console.log)`
   const command = [process.execPath, join(t.testdir({ 'operator.mjs': source }), 'operator.mjs')]
-  return explore({ command, steps: 'examples/explore/steps/1-create.yaml', crds: 'examples/explore/crd.yaml', plans, patienceMs, jobs: 4 })
+  return explore({
+    command,
+    steps: 'examples/explore/steps/1-create.yaml',
+    crds: 'examples/explore/crd.yaml',
+    plans,
+    patienceMs,
+    jobs: 4,
+    ...more
+  })
 }
 
 t.test('explore detects a write that follows a long idle period, and injects faults into it', longTest, async t => {
@@ -48,4 +56,34 @@ t.test('an operator that keeps renewing a timestamp still counts as settled', lo
   const reconcile = `for (; await lives(); await sleep(700)) await make('first', { seen: new Date().toISOString() }).catch(console.log)`
   const report = await exploreOperator(t, reconcile, ['kill:*:1', 'restart:1-create'], 4_000)
   t.ok(report.ok, report.text)
+})
+
+t.test('the objects of a schedule are no duplicates, and their first creation always gets a plan', longTest, async t => {
+  const reconcile = `await make('first')
+    while ((await sleep(60_100 - Date.now() % 60_000), await lives()))
+      await make('run-' + Math.floor(Date.now() / 60_000)).catch(() => make('first', { degraded: 'yes' }))`
+  const report = await exploreOperator(t, reconcile, ['refuse:1-create:patch:configmaps:run-*'], 65_000, { clock: true })
+  t.strictSame(
+    [report.plans.length, report.findings.map(({ id }) => id)],
+    [1, ['differs:configmap:default/first:data.degraded']],
+    report.text
+  )
+})
+
+t.test('an update that arrives in the middle of a reconcile is not lost', longTest, async t => {
+  const work = `await make('first', { greeting: (await client.read(site)).spec.greeting }).catch(console.log)`
+  const follow = guard => `let isBusy, turn = Promise.resolve()
+    for await (const _ of client.watch('example.com/v1', 'Site'))
+      if (${guard}) turn = turn.then(async () => { isBusy = true; ${work} }).catch(console.log).finally(() => { isBusy = false })`
+  const steps = ['a', 'b'].map(greeting => ({
+    name: greeting,
+    apply: { apiVersion: 'example.com/v1', kind: 'Site', metadata: { name: 'shop' }, spec: { greeting } }
+  }))
+  for (const [guard, outcome] of [
+    ['!isBusy', 'alarm'],
+    ['true', 'passed']
+  ]) {
+    const report = await exploreOperator(t, follow(guard), ['overlap:*'], 3_000, { steps })
+    t.hasStrict(report.plans, [{ outcome }], report.text)
+  }
 })

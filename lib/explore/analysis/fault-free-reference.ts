@@ -146,7 +146,9 @@ export function stateFingerprint(
   }
   const state = step === undefined ? [] : new NormalizedRun(run, rules).state(step.restart ?? step)
   return JSON.stringify(
-    [...state].map(([key, { objects, fields }]) => [key, objects.map(({ metadata }) => metadata.uid).sort(), [...fields]])
+    [...state].map(([key, { objects, fields }]) =>
+      run.schedule?.keys.includes(key) ? [key, objects.length] : [key, objects.map(({ metadata }) => metadata.uid).sort(), [...fields]]
+    )
   )
 }
 

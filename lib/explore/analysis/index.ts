@@ -3,6 +3,7 @@
 export { type Anomaly, findAnomalies, findExcusedDifferences, lastStepMatchesReference } from './anomalies.js'
 export { cacheableRuns, controlRunsNeeded, isReferenceCurrent } from './cached-reference-validity.js'
 export { cannotSeeSteps } from './changes-visible-to-operator.js'
+export { describeFacts } from './facts.js'
 export { accountForFailedCalls, describeFailedCalls } from './failed-calls.js'
 export {
   findDivergingStep,
@@ -34,6 +35,7 @@ export { acceptingIdsOf, buildErrorReport, buildExploreReport, type Report, type
 export { formatReportText } from './report-text.js'
 export { isBackgroundRequest, qualifiedResourceOf, stepsUser } from './request-classification.js'
 export { continuationCost, endsLike, findReusableEnd, mergeSteps } from './reusable-runs.js'
+export { findSchedule, hasScheduledObjects, mayHaveTicked, msUntilLead, type Schedule, tickLeadMs } from './schedule.js'
 export { estimateTimeLeftMs } from './time-estimate.js'
 export { FieldNotes, type FieldPlanInfo } from './updates/field-notes.js'
 export { causeOf, mergeUpdateFindings, referenceErrorsOf, type UpdateObservation } from './updates/findings.js'

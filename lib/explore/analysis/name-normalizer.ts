@@ -43,13 +43,16 @@ export class NameNormalizer {
   readonly #secrets = new Set<string>()
 
   /** `objects` must contain every version of every object in the run. */
-  constructor(objects: Iterable<ApiObject>, namePatterns: NamePatterns) {
+  constructor(objects: Iterable<ApiObject>, namePatterns: NamePatterns, scheduledKeys: readonly string[] = []) {
     for (const object of objects) this.#addObject(object)
     // Do not redact a Secret value that is also part of an object's name, such as the name of the application.
     const objectNames = [...this.#objects.values()]
       .map(({ apiVersion, metadata }) => `${apiVersion} ${metadata.namespace} ${metadata.name}`)
       .join()
     for (const secret of this.#secrets) if (objectNames.includes(secret)) this.#secrets.delete(secret)
+    for (const pattern of scheduledKeys)
+      for (const object of this.#objects.values())
+        for (const word of matchWildcards(pattern, this.key(object)) ?? []) if (/^\d{5,}$/.test(word)) this.#replacements.set(word, '*')
     const kindsAndNames = [...this.#objects.values()].map(({ kind, metadata }) => `${kind} ${this.normalizeName(metadata.name ?? '')}`)
     for (const text of kindsAndNames.filter(candidate => !namePatterns.stable.has(candidate)))
       for (const pattern of namePatterns.patterns) for (const word of matchWildcards(pattern, text) ?? []) this.#replacements.set(word, '*')

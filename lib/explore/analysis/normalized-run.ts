@@ -7,6 +7,7 @@ import { NameNormalizer, type NamePatterns, noNamePatterns } from './name-normal
 import { isDerived, type NormalizedState, normalizeState } from './normalized-state.js'
 import { phasesOf, type RecordedRun, type RecordedStep, type RunPhase } from './recorded-run.js'
 import { namespacedName } from './request-classification.js'
+import { isScheduledField, largestTickOf } from './schedule.js'
 import { matchWildcards } from './wildcard-patterns.js'
 
 /** Describes which values are random or ignored in all runs of an exploration. The rules are learned from the fault-free runs. */
@@ -57,7 +58,11 @@ export class NormalizedRun {
     const phases = phasesOf(run)
     const objectVersions = phases.flatMap(({ changes }) => changes.map(({ object }) => object))
     this.run = run
-    this.names = new NameNormalizer([...(run.secrets ?? []), ...(run.programObjects ?? []), ...objectVersions], rules.names)
+    this.names = new NameNormalizer(
+      [...(run.secrets ?? []), ...(run.programObjects ?? []), ...objectVersions],
+      rules.names,
+      run.schedule?.keys
+    )
     this.#rules = rules
     for (const request of phases.flatMap(({ requests }) => requests))
       for (const { revision } of request.changes) this.#requestsByRevision.set(revision, request)
@@ -67,8 +72,9 @@ export class NormalizedRun {
 
   state(phase: RunPhase): NormalizedState {
     const { ignore, counters } = this.#rules
-    const isIgnored = ignore.length + counters.length === 0 ? undefined : (text: string) => this.#isIgnored(text)
-    const state = this.#states.get(phase) ?? normalizeState(phase.objects, this.names, isIgnored)
+    const { schedule } = this.run
+    const isIgnored = ignore.length + counters.length === 0 && schedule === undefined ? undefined : (text: string) => this.#isIgnored(text)
+    const state = this.#states.get(phase) ?? this.#withOneTick(normalizeState(phase.objects, this.names, isIgnored))
     this.#states.set(phase, state)
     return state
   }
@@ -89,7 +95,7 @@ export class NormalizedRun {
   }
 
   deletedIn(phase: RunPhase): ObjectLifetime[] {
-    return [...this.lifetimes.values()].filter(({ ended }) => ended?.phase === phase)
+    return [...this.lifetimes.values()].filter(({ ended, key }) => ended?.phase === phase && !this.isScheduled(key))
   }
 
   /** Returns the user's custom objects that the step deleted and the operator then recreated. */
@@ -128,8 +134,20 @@ export class NormalizedRun {
     return `${verb} ${resource}${subresource && `/${subresource}`} ${this.names.normalizeName(namespacedName(namespace, name))}`.trim()
   }
 
+  isScheduled(key: string): boolean {
+    return this.run.schedule?.keys.includes(key) === true
+  }
+
+  #withOneTick(state: NormalizedState): NormalizedState {
+    if (this.run.schedule === undefined) return state
+    return new Map(
+      [...state].map(([key, group]) => [key, this.isScheduled(key) ? { objects: largestTickOf(group.objects), fields: new Map() } : group])
+    )
+  }
+
   #isIgnored(text: string): boolean {
     const { ignore, counters } = this.#rules
+    if (this.run.schedule !== undefined && isScheduledField(this.run.schedule, text)) return true
     return counters.includes(text) || ignore.some(pattern => containsPattern(text, pattern))
   }
 

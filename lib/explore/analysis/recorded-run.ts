@@ -3,6 +3,7 @@
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
 import type { Plan } from './fault-plan.js'
+import type { Schedule } from './schedule.js'
 
 export interface RecordedRun {
   readonly plan?: Plan
@@ -27,6 +28,10 @@ export interface RecordedRun {
   readonly isPatient?: true
   /** Set if the operator follows the cluster's clock, so that idle time was skipped. Only the run's `ms` is then real time. */
   readonly followsClock?: true
+  /** What the operator is known to create with time alone. */
+  readonly schedule?: Schedule
+  /** Set if the operator's failed connections cannot be seen, because it shares the host's network. */
+  readonly hasUnseenCalls?: true
   /** The end of the operator's output. */
   readonly log: string
   /** The Secrets that existed before the run. Their values must also be redacted from reports. */

@@ -23,6 +23,8 @@ export interface TrialRunner {
   confirmTimeoutFor(run: RecordedRun): number
   /** How long an idle operator gets to recover in the first run of a plan. */
   readonly shortTimeoutMs: number
+  /** If the run changed while it waited, a run without the fault waits as long. This rejects if that shows the reference to be wrong. */
+  ruleOutTime(run: RecordedRun): Promise<void>
   /** Reports that a plan that seemed to fail recovered after this much idle time. */
   recordRecovery(run: RecordedRun, silenceMs: number): void
 }
@@ -134,6 +136,7 @@ export class AnomalyConfirmer {
     try {
       for (let count = 0; count < replaysMax && isUnconfirmed(); count++) {
         const replay = await this.#runner.run(() => ({ ...spec, patienceMs: this.#runner.confirmTimeoutFor(first), isPatient: true }))
+        if (this.#keysOf(trial, replay).length > 0) await this.#runner.ruleOutTime(replay)
         if (first.fired === undefined) this.addControl(replay)
         else trial.replays.push(replay)
         const keys = this.#keysOf(trial, replay)

@@ -8,9 +8,11 @@ import {
   findDivergingStep,
   isBackgroundRequest,
   learnReference,
+  mayHaveTicked,
   qualifiedResourceOf,
   type RecordedRun,
   type Reference,
+  type Schedule,
   stepsUser
 } from '../analysis/index.js'
 import type { ClusterPool } from './cluster-pool.js'
@@ -36,6 +38,8 @@ export interface LearnedReference {
 export interface LateWrite {
   readonly step: string
   readonly silenceMs: number
+  /** True if the operator created an object with a varying name, as the tick of a schedule does. */
+  readonly hasCreated: boolean
 }
 
 /** The last alternative is the message of Windows. */
@@ -58,7 +62,7 @@ export async function probeOperator(
   options: SearchOptions,
   patienceMs: number,
   signal: AbortSignal
-): Promise<{ readonly fixedPorts: readonly number[]; readonly silenceMs: number }> {
+): Promise<{ readonly fixedPorts: readonly number[]; readonly silenceMs: number; readonly run: RecordedRun }> {
   const runFirst = (spec: RunSpec): Promise<RunResult> => pool.run(() => spec, 'first', signal)
   const isIdle = (result: RunResult): boolean => failureOf(result) === undefined && !result.run.steps.some(hasActed)
   const lastStep = options.steps.at(-1)?.name ?? 'start'
@@ -80,7 +84,7 @@ export async function probeOperator(
   const mayBeTransient =
     error?.reason === 'exited' || (error?.reason === 'unknown-kind' && steps[0]?.requests.some(({ changed }) => changed))
   if (error !== undefined && !mayBeTransient) throw error
-  return { fixedPorts: result.fixedPorts, silenceMs: steps.at(-1)?.silenceMs ?? 0 }
+  return { fixedPorts: result.fixedPorts, silenceMs: steps.at(-1)?.silenceMs ?? 0, run: result.run }
 }
 
 /**
@@ -105,13 +109,14 @@ export async function learnFromRuns(
   options: SearchOptions,
   quietMs: number,
   signal: AbortSignal,
-  untilMs = Number.POSITIVE_INFINITY
+  untilMs = Number.POSITIVE_INFINITY,
+  schedule: Schedule | undefined = undefined
 ): Promise<LearnedReference | LateWrite> {
   const startedMs = performance.now()
   const limit = new StepLimit(() => (performance.now() - startedMs) * Math.ceil(firstRuns / pool.size) > untilMs - startedMs)
   const results: RunResult[] = []
   const runOne = async (): Promise<void> => {
-    results.push(await pool.run(() => ({ patienceMs: quietMs, mayBegin: limit.mayBegin }), 'first', signal))
+    results.push(await pool.run(() => ({ patienceMs: quietMs, mayBegin: limit.mayBegin, schedule }), 'first', signal))
     options.onProgress?.({ type: 'learning', runs: results.length })
   }
   const runMore = (count: number): Promise<unknown> => Promise.all(Array.from({ length: count }, runOne))
@@ -131,7 +136,7 @@ export async function learnFromRuns(
     const split = findDivergingStep(runs, options)
     const isFirstDisagreement = runs.length === firstRuns
     if (isFirstDisagreement) options.onProgress?.({ type: 'notice', text: disagreementMessage(learned.differences) })
-    const suspects = isFirstDisagreement && quietMs < lateWriteWindowMs ? stepsUpTo(options, split) : []
+    const suspects = isFirstDisagreement && schedule === undefined && quietMs < lateWriteWindowMs ? stepsUpTo(options, split) : []
     const remainingRuns = split === undefined ? runsMax - runs.length : 0
     // Runs mostly wait, so if the pool has the capacity, starting them all at once takes half as long as two rounds.
     const count = suspects.length + remainingRuns <= pool.size ? remainingRuns : Math.min(remainingRuns, runs.length >> 1)
@@ -169,7 +174,7 @@ async function findLateWrite(
   const lateWaitMs = Math.min(lateWriteWindowMs, patienceMs) - quietMs
   const results = await Promise.all(steps.map(lastStep => pool.run(() => ({ patienceMs: quietMs, lastStep, lateWaitMs }), 'first', signal)))
   const last = results.find(({ lateWrites }) => lateWrites > 0 && lateWrites < lateWritesMax)?.run.steps.at(-1)
-  return last && { step: last.name, silenceMs: quietMs + last.silenceMs }
+  return last && { step: last.name, silenceMs: quietMs + last.silenceMs, hasCreated: mayHaveTicked(last) }
 }
 
 /** Returns the reason why a run without faults cannot serve as a reference. */

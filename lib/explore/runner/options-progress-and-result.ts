@@ -67,6 +67,8 @@ export interface Exploration {
   /** The result of each plan, in the order in which the plans run. */
   readonly plans: readonly PlanResult[]
   readonly findings: readonly Finding[]
+  /** What the runs without faults showed about the pods, the application and time. */
+  readonly facts: readonly string[]
   readonly notices: readonly string[]
   readonly excused: readonly string[]
   /** The first step that there was no time to learn. */

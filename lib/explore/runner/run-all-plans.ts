@@ -12,6 +12,7 @@ import {
   findExcusedDifferences,
   findReferenceDefects,
   findReusableEnd,
+  mayHaveTicked,
   type Plan,
   type PlanKind,
   type RecordedRun,
@@ -71,6 +72,9 @@ export class Search implements TrialRunner {
   readonly #signal: AbortSignal
   readonly #endOf = memoizeByObject((run: RecordedRun) => findReusableEnd(this.trials.reference, run))
   hasFindings = false
+  /** The runs without a fault that wait as long as a confirmation does, by their last step. */
+  readonly #longControls = new Map<string, Promise<void>>()
+  #checksLateWrites = false
   #done = 0
   #confirmedByMs = 0
   #lateWaitEndsMs = 0
@@ -100,6 +104,7 @@ export class Search implements TrialRunner {
   async runAll(checksLateWrites: boolean): Promise<LateWrite | undefined> {
     const { reference, runs } = this.#learned
     const steps = reference.runs[0]?.steps.filter(({ role }) => role === 'user' || role === 'delete') ?? []
+    this.#checksLateWrites = checksLateWrites
     if (checksLateWrites) for (const { name } of steps) this.#unchecked.add(name)
     const tasks = [
       this.#confirmDefects(),
@@ -144,6 +149,14 @@ export class Search implements TrialRunner {
     })
     this.#confirmedByMs = Math.max(this.#confirmedByMs, performance.now() + (run.followsClock ? 0 : allowedMs) + run.ms)
     return allowedMs
+  }
+
+  async ruleOutTime({ steps, patienceMs }: RecordedRun): Promise<void> {
+    const { name = '', silenceMs = 0 } = steps.at(-1) ?? {}
+    if (!this.#checksLateWrites || silenceMs <= this.shortTimeoutMs) return
+    if (!this.#longControls.has(name)) this.#longControls.set(name, this.#waitForLateWrites(name, patienceMs))
+    await this.#longControls.get(name)
+    this.#signal.throwIfAborted()
   }
 
   recordRecovery({ plan }: RecordedRun, silenceMs: number): void {
@@ -214,15 +227,15 @@ export class Search implements TrialRunner {
     return steps.filter(name => this.#unchecked.delete(name)).map(name => this.#waitForLateWrites(name))
   }
 
-  async #waitForLateWrites(lastStep: string): Promise<void> {
-    const lateWaitMs = Math.min(usualTimerMsMax, this.#context.patienceMs)
+  async #waitForLateWrites(lastStep: string, lateWaitMs = Math.min(usualTimerMsMax, this.#context.patienceMs)): Promise<void> {
     this.#lateWaitEndsMs = performance.now() + lateWaitMs
     const { run, lateWrites } = await this.#run(() => ({ lastStep, lateWaitMs, patienceMs: this.shortTimeoutMs }), 'first')
     // A value that keeps changing, such as a counter, is treated as random.
-    if (lateWrites === 0 || lateWrites >= lateWritesMax) return this.trials.addLongWaitControl(run)
+    const hasCreated = run.steps.slice(-1).some(mayHaveTicked)
+    if (lateWrites === 0 || (lateWrites >= lateWritesMax && !hasCreated)) return this.trials.addLongWaitControl(run)
     const silenceMs = run.steps.at(-1)?.silenceMs ?? 0
     if (findAnomalies(this.trials.reference, run).length === 0) return
-    this.#lateWrite = { step: lastStep, silenceMs }
+    this.#lateWrite = { step: lastStep, silenceMs, hasCreated }
     this.#abortController.abort()
   }
 

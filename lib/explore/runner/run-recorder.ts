@@ -10,6 +10,7 @@ import {
   type RecordedStep,
   type Reference,
   type RunPhase,
+  type Schedule,
   type TimelineMark
 } from '../analysis/index.js'
 import type { ClusterRecorder, RecorderPosition } from './cluster-recorder.js'
@@ -21,6 +22,8 @@ export interface RunSpec {
   readonly route?: CustomSteps
   /** Unset while the reference is being learned. Each step then ends when the operator has been idle for `patienceMs`. */
   readonly reference?: Reference
+  /** A run with a reference takes this from there. */
+  readonly schedule?: Schedule | undefined
   readonly patienceMs: number
   readonly isPatient?: true
   readonly lastStep?: string
@@ -77,6 +80,10 @@ export class RunRecord {
     this.#exits = exits
     this.openPhase = this.#newPhase()
     this.#closedPhase = this.openPhase
+  }
+
+  get schedule(): Schedule | undefined {
+    return this.#spec.schedule ?? this.#spec.reference?.runs[0]?.schedule
   }
 
   get watched(): string[] {
@@ -158,11 +165,13 @@ export class RunRecord {
 
   toRun(steps: readonly RecordedStep[] = this.steps): RecordedRun {
     const { plan, omitted, patienceMs, isPatient } = this.#spec
-    const { fired, deposed } = this
+    const { fired, deposed, schedule } = this
     return {
       ...(plan && { plan }),
       ...(omitted !== undefined && { omitted }),
       ...(isPatient && { isPatient }),
+      ...(schedule && { schedule }),
+      ...(this.#options.program?.isolate !== true && { hasUnseenCalls: true }),
       ...(fired && { fired }),
       ...(deposed && { deposed }),
       steps,

@@ -10,7 +10,14 @@ import { OperatorSupervisor } from './operator-supervisor.js'
 import type { SearchOptions } from './options-progress-and-result.js'
 import { hasActed, RunRecord, type RunSpec } from './run-recorder.js'
 import { RunClock } from './skip-idle-time.js'
-import { startMsMin, waitAfterRestart, waitForLateWrites, waitForNextSecond, waitForStepEnd } from './step-wait-durations.js'
+import {
+  startMsMin,
+  waitAfterRestart,
+  waitForLateWrites,
+  waitForNextSecond,
+  waitForSchedule,
+  waitForStepEnd
+} from './step-wait-durations.js'
 import { applyStepWithRetries, closingSteps, type RunStep, userSteps } from './workload-and-cleanup-steps.js'
 
 export interface RunEnvironment {
@@ -111,6 +118,7 @@ export class StepRunner implements RunState {
     const step = this.#script[record.steps.length] as RunStep
     // Operators compare timestamps, which have whole seconds. In the reference, no two steps fall into the same second.
     if (step.role === 'user' && record.step.role === 'user') await waitForNextSecond(this)
+    if (step.role === 'user' || step.role === 'again') await waitForSchedule(this)
     record.step = step
     record.rejection = undefined
     this.revisions.set(name, this.recorder.revision)

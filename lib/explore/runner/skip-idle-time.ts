@@ -39,6 +39,11 @@ export class RunClock {
     return this.isFollowed
   }
 
+  async nowMs(): Promise<number> {
+    const reply = await callControl(controlSocketPath(this.#cluster.dataDir), { method: 'clock', params: {} }, responseTimeoutMs)
+    return Date.parse((reply as { readonly clusterTime: string }).clusterTime)
+  }
+
   /** Skips up to `ms` of idle time. It skips nothing while a process of the operator is starting or has just exited. */
   async skip(ms: number, options: Pick<SkipParams, 'steps' | 'untilRequest' | 'stepMsMax'>): Promise<SkipReply> {
     const params: SkipParams = { ...options, ms: Math.ceil(ms), forMs: callMs, users: this.#operator.expectedUsers }

@@ -1,6 +1,7 @@
 // Decides how long a run waits. A step passes as soon as the cluster is idle and matches the reference, so only a difference costs time.
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { hasScheduledObjects, msUntilLead } from '../analysis/index.js'
 import { type IdleWaitOptions, type RunState, waitUntilQuiet } from './idle-detection.js'
 import type { OperatorSupervisor } from './operator-supervisor.js'
 import { hasActed, type RunSpec } from './run-recorder.js'
@@ -51,6 +52,18 @@ export async function waitForStepEnd(run: ActiveRun, isLast: boolean): Promise<b
 export async function waitForNextSecond({ clock, signal }: ActiveRun): Promise<void> {
   const remainingMs = clock.isFollowed ? 1_000 - (await clock.skip(1_000, { stepMsMax: 1_000 })).skippedMs : 1_000 - (Date.now() % 1_000)
   if (remainingMs > 0) await sleep(remainingMs, undefined, { signal })
+}
+
+/** Until the schedule has created something, each step begins just before a tick. So no run depends on the time of day. */
+export async function waitForSchedule({ record, clock, signal }: ActiveRun): Promise<void> {
+  const { schedule } = record
+  if (schedule?.anchorMs === undefined || hasScheduledObjects(record.toRun())) return
+  const startMs = await clock.nowMs()
+  const untilMs = startMs + msUntilLead(schedule, startMs)
+  for (let leftMs = untilMs - startMs; leftMs > 0; leftMs = untilMs - (await clock.nowMs())) {
+    const skippedMs = (await clock.check()) ? (await clock.skip(leftMs, { stepMsMax: leftMs })).skippedMs : 0
+    await sleep(skippedMs > 0 ? 0 : Math.min(leftMs, idleQuietMs), undefined, { signal })
+  }
 }
 
 export async function waitAfterRestart(run: ActiveRun, wasWrong: boolean, matchesReference: () => boolean): Promise<void> {

@@ -1,0 +1,41 @@
+// States what the runs without faults showed about the pods, the calls to the application, and time. Each limits what a pass means.
+
+import { firstNames, formatDuration } from '../../runtime/std/index.js'
+import type { Reference } from './fault-free-reference.js'
+import { isUnready } from './updates/check-whether-spec-works.js'
+
+const namesMax = 3
+
+/** `waitedMs` is how long an operator that follows the clock was left alone. */
+export const describeFacts = (reference: Reference, waitedMs: number): string[] =>
+  [describePods(reference), describeCalls(reference), describeTime(reference, waitedMs)].flat()
+
+function describePods({ steps }: Reference): string {
+  const samples = [...steps.values()].map(({ samples: [first] }) => first).filter(({ step }) => step.role === 'user')
+  for (const { step, normalized } of samples) {
+    const unready = new Set(step.objects.filter(isUnready).map(object => normalized.names.key(object)))
+    if (unready.size > 0)
+      return `Pods are not ready after step ${step.name} (${firstNames([...unready], namesMax)}), so what follows from their readiness is not tested.`
+  }
+  return samples.some(({ step }) => step.objects.some(({ kind }) => kind === 'Pod')) ? 'The pods become ready.' : 'The steps start no pods.'
+}
+
+function describeCalls({ inputRuns }: Reference): string[] {
+  const targets = new Set(
+    inputRuns.flatMap(({ steps }) => steps.flatMap(({ failedCalls = [] }) => failedCalls.map(({ target }) => target)))
+  )
+  if (targets.size > 0) return [`Calls to ${firstNames([...targets], namesMax)} fail, so what follows from their responses is not tested.`]
+  return inputRuns.some(({ hasUnseenCalls }) => hasUnseenCalls)
+    ? ['The operator is not isolated, so kabuki cannot see whether its connections fail.']
+    : ['No connection of the operator fails.']
+}
+
+function describeTime({ runs: [run] }: Reference, waitedMs: number): string {
+  if (run?.schedule === undefined)
+    return run?.followsClock
+      ? `No schedule was found in ${formatDuration(waitedMs)} of idle time.`
+      : "The operator does not follow the cluster's clock, so a schedule shows only if a run meets it."
+  const { keys, periodMs, fields } = run.schedule
+  const ignored = fields.length === 0 ? '' : `, and not ${firstNames(fields, namesMax)}`
+  return `With time alone, the operator creates ${keys[0]} every ${formatDuration(periodMs)}. Only their number at one time is compared${ignored}.`
+}

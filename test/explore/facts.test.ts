@@ -1,0 +1,58 @@
+// Tests that a report says only what the recorded runs show.
+
+import t from 'tap'
+import { describeFacts, describeUnreadySample, findAnomalies, learnReference } from '../../lib/explore/analysis/index.js'
+import { RunScript } from './fake-run-builder.js'
+
+function runWith(work) {
+  const s = new RunScript()
+  s.step('start')
+  s.step('create')
+  s.user.put('Widget web')
+  work(s)
+  return s.run()
+}
+
+const referenceOf = work => learnReference([1, 2, 3].map(() => runWith(work))).reference
+const failedCalls = [{ target: 'web:80', reason: 'simulated' }]
+
+t.test('the facts name unready pods and failed calls', async t => {
+  const factsOf = work => describeFacts(referenceOf(work), 0).join(' ')
+  t.match(factsOf(String), /no pods. No connection of the operator fails/)
+  t.match(
+    factsOf(s => s.operator.put('Pod web-0')),
+    /not ready after step create \(Pod default\/web-0\)/
+  )
+  t.match(
+    factsOf(s => s.record({ failedCalls })),
+    /Calls to web:80 fail/
+  )
+})
+
+t.test('an application is blamed only if the operator may have called one', async t => {
+  const describe = work =>
+    describeUnreadySample(
+      referenceOf(s => {
+        for (const phase of ['Running', 'Pending']) s.operator.put('Widget web', { status: { phase } })
+        work(s)
+      })
+    )
+  t.match(describe(String), /went from Running to phase=Pending .* no call failed/)
+  for (const work of [
+    s => s.record({ failedCalls }),
+    s => s.exec('web-0', 'status'),
+    s => Object.assign(s.facts, { hasUnseenCalls: true })
+  ])
+    t.match(describe(work), /Supply a mock/)
+})
+
+t.test('a write that was made is never called missing', async t => {
+  const write =
+    (...versions) =>
+    s =>
+      versions.map(data => s.operator.put('ConfigMap web', { data }))
+  const harmOf = (expected, actual) => findAnomalies(referenceOf(expected), runWith(actual))[0].symptoms[0].harm()
+  t.equal(harmOf(write({ a: 'x' }), write({})), 'create configmaps default/web')
+  t.equal(harmOf(write({}, { a: 'x' }, { b: 'y' }), write({}, { a: 'x' })), 'update configmaps default/web, made only 1 of 2 times')
+  t.equal(harmOf(write({}, { a: 'x' }), write({})), 'missing write: update configmaps default/web')
+})
