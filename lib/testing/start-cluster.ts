@@ -109,6 +109,7 @@ export class RunningCluster {
     const { run } = await import('./run/run-program.js')
     const host = {
       api: this.api,
+      dataDir: this.dataDir,
       controlSocket: controlSocketPath(this.dataDir),
       client: this.client,
       programs: this.#programs,

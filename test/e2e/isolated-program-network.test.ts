@@ -114,6 +114,29 @@ t.test('calls to simulated pods and out of the cluster are refused and counted',
   t.strictSame(await failuresOf(program), expected)
 })
 
+const listWith = (kubeconfig: string): string => `
+  const { Client } = await import('${new URL('../../lib/testing/client.js', import.meta.url)}')
+  console.log((await new Client(${kubeconfig}).list('v1', 'Service', { namespace: 'default' }))[0].metadata.name)`
+
+async function outputOf(cluster: RunningCluster, script: string): Promise<string> {
+  const program = await cluster.run([process.execPath, '--input-type=module', '-e', `${script}; process.exit()`], { isolate: true })
+  await until('the program has exited', async () => program.exits.length > 0, 60_000)
+  return program.log
+}
+
+t.test('an isolated program can listen on the ports of the API and of DNS, and still reaches both', longTest, async t => {
+  const cluster = await start(t, { runtime: 'simulated' })
+  const { port } = new URL(cluster.api)
+  const script = `const [http, dgram, dns] = await Promise.all(['http', 'dgram', 'dns/promises'].map(name => import(name)))
+    for (const port of [${port}, 53]) http.createServer((_, response) => response.end('itself')).listen(port)
+    await new Promise(resolve => dgram.createSocket('udp4').bind(53, resolve))
+    await dns.lookup('kubernetes.default.svc')
+    console.log(await (await fetch('http://127.0.0.1:${port}')).text())
+    ${listWith('process.env.KUBECONFIG')}`
+  t.equal(await outputOf(cluster, script), 'itself\nkubernetes\n')
+  t.equal(await outputOf(cluster, listWith(JSON.stringify(cluster.kubeconfig))), 'kubernetes\n', "the host's kubeconfig works too")
+})
+
 t.test('an isolated program reaches Services and pods by name and address, and nothing else', longTest, async t => {
   const cluster = await start(t, { images, unknownImages: 'simulate' })
   const podIp = await deploy(cluster, 'mock', 'example.test/mock:1')

@@ -8,6 +8,7 @@ import { findExecutable, isProgramPath, makeExecutableAdvice } from '../../runti
 import type { Client } from '../client.js'
 import type { Account } from '../user-kubeconfigs.js'
 import { install, webhooksOf } from './apply-installation.js'
+import { reservedPorts } from './network/packet-rules.js'
 import { createIsolatedNetwork, hostNetwork } from './network/program-network.js'
 import { createProgramPod } from './program-pod.js'
 import { Program, type Programs, type ReplicaOptions, replicaOptionTypes } from './program-under-test.js'
@@ -32,6 +33,7 @@ export interface RunOptions extends InstallOptions, ReplicaOptions {
 
 export interface ProgramHost {
   readonly api: string
+  readonly dataDir: string
   readonly controlSocket: string
   readonly client: Client
   readonly programs: Programs
@@ -66,14 +68,18 @@ export async function run(host: ProgramHost, command: readonly string[], options
   const webhooks = installation.objects.flatMap(({ object }) => webhooksOf(object))
   const relay = webhooks.length === 0 ? undefined : new WebhookRelay(ca)
   const group = `kabuki:programs:${host.count('groups')}`
+  const api = new URL(host.api)
+  if (options.isolate) api.port = String(reservedPorts.api)
   const identity = async () => {
     const user = `program-${host.count('users')}`
     const groups = grants === undefined ? [group, 'system:masters'] : [group]
-    const kubeconfig = readFileSync(await host.kubeconfigFor({ user, groups, namespace }), 'utf8')
+    const kubeconfig = readFileSync(await host.kubeconfigFor({ user, groups, namespace }), 'utf8').replace(
+      new URL(host.api).origin,
+      api.origin
+    )
     return { user, kubeconfig, login: options.inCluster ? { token: await host.tokenFor({ user, groups }), 'ca.crt': ca } : undefined }
   }
-  const { hostname, port } = new URL(host.api)
-  const service = options.inCluster && { KUBERNETES_SERVICE_HOST: hostname, KUBERNETES_SERVICE_PORT: port }
+  const service = options.inCluster && { KUBERNETES_SERVICE_HOST: api.hostname, KUBERNETES_SERVICE_PORT: api.port }
   const pod = installation.deployment && createProgramPod(client, installation.deployment, options.env ?? {})
   try {
     const roles = await install(client, installation, group, relay && { port: await relay.listen(), ca }, () => pod?.prepare({}))
@@ -92,7 +98,10 @@ export async function run(host: ProgramHost, command: readonly string[], options
         network: async () =>
           options.isolate === true
             ? createIsolatedNetwork({
-                apiPort: Number(port),
+                apiPort: Number(new URL(host.api).port),
+                needsApiPort: [...words, ...Object.values(options.env ?? {})].some(
+                  text => text.includes(host.api) || text.includes(host.dataDir)
+                ),
                 controlSocket: host.controlSocket,
                 namespace,
                 acceptsConnections: relay !== undefined

@@ -7,7 +7,20 @@
 import type { Socket } from 'node:net'
 import type { ProgramAddresses } from '../../../cluster/index.js'
 
-export const relayPort = 1
+/**
+ * A listener on one address keeps a program from binding that port on all addresses. So kabuki listens only on ports that no service uses:
+ * 1 is obsolete (RFC 7805), and IANA has not assigned 4 or 6.
+ */
+export const reservedPorts = { relay: 1, api: 4, dns: 6 } as const
+
+/** The usual destinations that the rules redirect to the reserved ports. */
+export interface Redirects {
+  /** The port on which the API listens in the host's network. */
+  readonly apiPort: number
+  readonly nameserver: string
+}
+
+const relayPort = reservedPorts.relay
 /** kabuki's own connections to the program come from this address, and are not counted. */
 export const webhookClientAddress = '127.0.0.254'
 export const refusedSet = 'ip kabuki refused'
@@ -18,10 +31,13 @@ const portPrefix = '127.254'
 const portAsAddress = '@th,0,32 & 0xffff | 0x7ffe0000'
 
 /** A reset with sequence number 0 is the response to a SYN for a closed port (RFC 9293, section 3.10.7.1). */
-export const packetRules = ({ ranges, servedRanges }: ProgramAddresses): string => `table ip kabuki {
+export const packetRules = ({ ranges, servedRanges, apiPort, nameserver }: ProgramAddresses & Redirects): string => `table ip kabuki {
   set refused { type ipv4_addr . inet_service; flags dynamic; size ${refusedMax}; }
   chain to_relay {
     type nat hook output priority -100;
+    ip saddr ${webhookClientAddress} accept
+    ip daddr ${nameserver} meta l4proto { tcp, udp } th dport 53 dnat to 127.0.0.1 : ${reservedPorts.dns}
+    ip daddr 127.0.0.1 tcp dport ${apiPort} dnat to ${portAsAddress} : ${relayPort}
     ${servedRanges.map(range => `ip daddr ${range} meta l4proto tcp dnat to ${portAsAddress} : ${relayPort}`).join('\n')}
   }
   chain from_destination {

@@ -6,7 +6,7 @@ import { promisify } from 'node:util'
 import type { ProgramAddresses, ProgramRoute } from '../../../cluster/index.js'
 import { findTool } from '../linux-namespaces.js'
 import type { FailedCall } from './failed-calls.js'
-import { packetRules, parseRefusedSet, refusedSet, routeCommands } from './packet-rules.js'
+import { packetRules, parseRefusedSet, type Redirects, refusedSet, routeCommands } from './packet-rules.js'
 
 type FindRoute = (destination: { readonly address: string; readonly port: number }) => Promise<ProgramRoute>
 
@@ -29,14 +29,15 @@ export class RefusedConnections {
     this.#countersFd = countersFd
   }
 
-  /** If this machine has no nftables, the program reaches only the API, and only the number of its failures is known. */
-  async installRules(addresses: ProgramAddresses): Promise<void> {
+  /** Resolves to false without nftables. Then the program reaches only the API, and only the number of its failures is known. */
+  async installRules(addresses: ProgramAddresses & Redirects): Promise<boolean> {
     const script = 'echo "$2" | "$1" -f - && echo "$4" | "$3" -batch -'
     const args = [findTool('nft'), packetRules(addresses), findTool('ip'), routeCommands(addresses)]
     this.#hasRules = await this.#run('/bin/sh', '-c', script, 'kabuki', ...args).then(
       () => true,
       () => false
     )
+    return this.#hasRules
   }
 
   /** Discounts one refused connection that kabuki made itself. The rules recognize those by their address. */

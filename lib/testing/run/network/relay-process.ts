@@ -22,7 +22,7 @@ import { SocketSource } from '../../../io/namespace/node/index.js'
 import { joinSockets, resetSocket } from '../../../io/network/index.js'
 import { busyProcessTitle } from '../../../runtime/platform/index.js'
 import { FailedCallCounts } from './failed-calls.js'
-import { originalDestination } from './packet-rules.js'
+import { originalDestination, webhookClientAddress } from './packet-rules.js'
 
 export interface RelaySettings extends ProgramAddresses {
   readonly apiPort: number
@@ -34,6 +34,11 @@ export interface RelaySettings extends ProgramAddresses {
 /** The first four come with a listener. The relay responds to `list` with the failed calls. */
 export type RelayMessage = 'api' | 'cluster' | 'dns-tcp' | 'dns-udp' | 'list' | 'clear'
 
+/** The message that tells the relay how to enter the program's network. */
+export interface NetworkEntry {
+  readonly nsenterFlags: readonly string[]
+}
+
 const settings: RelaySettings = JSON.parse(process.argv[2] ?? '')
 const timeoutMs = 10_000
 const connectionsMax = 256
@@ -41,14 +46,16 @@ const lookupsMax = 128
 /** A call that has waited this long is probably a long poll, or expects no response. */
 const busyMsMax = 2_000
 /** The socket is paused, or the child would read a server's greeting. */
-const dialScript = `process.on('disconnect', () => process.exit()).on('message', ({ id, address, port }) => {
-  const socket = require('node:net').connect(port, address).pause()
+const dialScript = `process.on('disconnect', () => process.exit()).on('message', ({ id, address, port, localAddress }) => {
+  const socket = require('node:net').connect({ port, host: address, localAddress }).pause()
   socket.on('connect', () => process.send({ id }, socket)).on('error', () => process.send({ id }))
 })`
 
 const failures = new FailedCallCounts()
 const callsInFlight = new Map<object, NodeJS.Timeout>()
 let lookups = 0
+let programNetwork: NetworkEntry = { nsenterFlags: [] }
+let programSockets: SocketSource | undefined
 let clusterSockets: SocketSource | undefined
 
 const askCluster = (method: string, params: object): Promise<unknown> => callControl(settings.controlSocket, { method, params }, timeoutMs)
@@ -73,6 +80,22 @@ function relayToApi(client: Socket): void {
   }
 }
 
+/** The API keeps the address that it has on the host, unless the program listens there itself. */
+async function relayToProgramOrApi(client: Socket): Promise<void> {
+  beginCall(client)
+  programSockets ??= startDialer(programNetwork.nsenterFlags)
+  const request = { address: '127.0.0.1', port: settings.apiPort, localAddress: webhookClientAddress }
+  const server = await programSockets.request(request, timeoutMs).catch(() => undefined)
+  endCall(client)
+  if (server !== undefined) joinSockets(client.setNoDelay(), server.setNoDelay())
+  else if (!client.destroyed) relayToApi(client)
+}
+
+const startDialer = (nsenterFlags: readonly string[]): SocketSource =>
+  new SocketSource(
+    spawn(settings.nsenter, [...nsenterFlags, process.execPath, '-e', dialScript], { stdio: ['ignore', 'ignore', 'ignore', 'ipc'] })
+  )
+
 /** A call is in flight from the connection's start, or from the program's latest request, until the server sends something. */
 async function relayToCluster(client: Socket): Promise<void> {
   const destination = originalDestination(client)
@@ -80,6 +103,7 @@ async function relayToCluster(client: Socket): Promise<void> {
   if (destination === undefined) return resetSocket(client)
   if (destination.address === settings.apiService && destination.port === 443) return relayToApi(client)
   client.allowHalfOpen = true
+  if (destination.address === '127.0.0.1' && destination.port === settings.apiPort) return relayToProgramOrApi(client)
   beginCall(client)
   const { target, reason, listener } = (await askCluster('programRoute', destination)) as ProgramRoute
   if (reason !== undefined) failures.add({ target, reason, count: 1 })
@@ -95,8 +119,7 @@ async function dial({ address, port }: NonNullable<ProgramRoute['listener']>): P
     const socket = connect(port, address)
     return once(socket, 'connect').then(() => socket)
   }
-  const args = [`--target=${settings.networkPid}`, '--user', '--net', '--preserve-credentials', process.execPath, '-e', dialScript]
-  clusterSockets ??= new SocketSource(spawn(settings.nsenter, args, { stdio: ['ignore', 'ignore', 'ignore', 'ipc'] }))
+  clusterSockets ??= startDialer([`--target=${settings.networkPid}`, '--user', '--net', '--preserve-credentials'])
   return clusterSockets.request({ address, port }, timeoutMs)
 }
 
@@ -133,4 +156,8 @@ const handlers: Readonly<Record<RelayMessage, (listener: unknown) => void>> = {
   clear: () => failures.clear()
 }
 
-process.on('disconnect', () => process.exit()).on('message', (message, listener) => handlers[message as RelayMessage](listener))
+process.on('disconnect', () => process.exit())
+process.on('message', (message, listener) => {
+  if (typeof message === 'string') handlers[message as RelayMessage](listener)
+  else programNetwork = message as NetworkEntry
+})
