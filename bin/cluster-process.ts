@@ -29,9 +29,13 @@ async function start(optionsJson: string): Promise<Cluster | undefined> {
   let cluster: Cluster | undefined
   try {
     if (isInnerProcess()) await connectToOuterProcess()
-    const { options: startOptions, usesMainThread } = JSON.parse(optionsJson) as { options: StartOptions; usesMainThread: boolean }
+    const { options: startOptions, ...internal } = JSON.parse(optionsJson) as {
+      options: StartOptions
+      usesMainThread?: boolean
+      runsMocks?: boolean
+    }
     const options = await readStartOptions(startOptions)
-    cluster = await Cluster.start({ ...options, usesMainThread, keepsHistory: true, signal: stopping.signal })
+    cluster = await Cluster.start({ ...options, ...internal, keepsHistory: true, signal: stopping.signal })
     await cluster.ready()
     const { apiUrl: api, dashboardUrl: page, kubeconfig, dataDir } = cluster
     sendToParent({ api, ...(page === undefined ? {} : { page }), kubeconfig, dataDir })

@@ -170,6 +170,7 @@ function environmentOf(
     serviceOctet: addresses.serviceOctet,
     hasThreads: true as const,
     ...(options.usesMainThread === true && { usesMainThread: true as const }),
+    ...(options.runsMocks === true && { runsMocks: true as const }),
     hasOneClock: true,
     ...(options.apiHost === undefined ? {} : { apiHost: options.apiHost }),
     apiPort: port,

@@ -27,6 +27,8 @@ export interface ClusterOptions extends Partial<ClusterConfig> {
   readonly keepsHistory?: boolean
   /** Run the control plane and the kubelets in the main thread, where faults cannot kill or pause them. */
   readonly usesMainThread?: boolean
+  /** Treat the user's images as mocks, and simulate everything else in a pod. */
+  readonly runsMocks?: boolean
   /** The module that threads load instead of the package's bundle. */
   readonly rosterUrl?: string
   readonly workerUrl?: (actor: string) => string

@@ -3,6 +3,7 @@
 // However this process exits, the cluster stops too and leaves nothing behind. The cluster does not keep this process alive.
 
 import type {
+  ClusterOptions,
   FollowParams,
   HistoryOptions,
   NamedProgram,
@@ -220,14 +221,14 @@ export function startCluster(options: StartOptions = {}): Promise<RunningCluster
   return startClusterIn(new ClusterProcess(), options)
 }
 
-/** With `usesMainThread`, the components run in the process's main thread, where faults cannot kill or pause them. */
+/** `internal` has the options that `startCluster` does not offer. */
 export async function startClusterIn(
   process: ClusterProcess,
   { crds = [], ...options }: StartOptions,
-  usesMainThread = false
+  internal: Pick<ClusterOptions, 'usesMainThread' | 'runsMocks'> = {}
 ): Promise<RunningCluster> {
   const definitions = readDefinitions(crds, options.kubernetesVersion) // Report bad files before a cluster starts.
-  const report = await process.start({ options: { historyMs: historyDefaultMs, ...options }, usesMainThread }, usesRunc(options))
+  const report = await process.start({ options: { historyMs: historyDefaultMs, ...options }, ...internal }, usesRunc(options))
   const cluster = new RunningCluster(report, process)
   try {
     for (const image of options.images ?? []) if ('command' in image) await cluster.images.add(image.name, image.command, image)

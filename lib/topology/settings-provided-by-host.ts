@@ -43,6 +43,8 @@ export interface ClusterEnvironment extends AddressConfig {
   readonly hasThreads?: true
   /** Whether the control plane and the kubelets run in the main thread. */
   readonly usesMainThread?: true
+  /** Whether the user's images are mocks, in pods that are otherwise simulated. */
+  readonly runsMocks?: true
   /** The main thread's control socket. The simulator has none. */
   readonly controlSocket?: string
   /** The actor that records the request history, if there is one. */

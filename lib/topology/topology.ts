@@ -333,6 +333,7 @@ function kubeletArgs(config: ClusterConfig, environment: ClusterEnvironment, ind
     ...(environment.mounts !== undefined && { mounts: environment.mounts }),
     ...(config.podDelayMs > 0 && { podDelayMs: config.podDelayMs }),
     images: config.images,
+    ...(environment.runsMocks && config.runtime === 'stand-in' && { runsMocks: true }),
     unknownImages: config.unknownImages === 'fail' ? ('refuse' as const) : ('simulate' as const),
     supervisor: `root/${machine}`,
     ...(config.zones.length > 0 && { isOfCloud: true }),

@@ -172,6 +172,7 @@ class Settler {
     if (running !== undefined) return this.#recordActivity(`${running.user} is running`)
     const starting = this.#realNodes().find(node => Number(runtime.facts.of(`${node}/runc`)?.working) > 0)
     if (starting !== undefined) return this.#recordActivity(`${starting} pulls images, or starts or stops containers`)
+    if (this.#isStartingMock()) return this.#recordActivity('a mock is starting')
     const { isMoving, waits, delay } = await (isExact ? confirmActivity : sampleActivity)(runtime.where)
     if (isMoving) return { busy: ['messages are in flight between components'] }
     if (delay?.isSkippable === true && delay.inMs <= 0) {
@@ -188,6 +189,14 @@ class Settler {
       busy,
       delay: delay !== undefined && delay.inMs <= delayMsMax && this.#ineffectiveSkips < ineffectiveSkipsMax ? delay : undefined
     }
+  }
+
+  #isStartingMock(): boolean {
+    const { config, topology, runtime } = this.#cluster
+    return (
+      config.runtime === 'stand-in' &&
+      topology.machines.some(({ name }) => Number(runtime.facts.of(`${name}/containers`)?.startingMocks) > 0)
+    )
   }
 
   #realNodes(): readonly string[] {

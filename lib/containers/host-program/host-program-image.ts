@@ -68,3 +68,14 @@ export function checkProgramPermissions(program: ProgramImage, requested: Reques
   )
   return name && rejection(`a pod may not set its ${name}`, `--env ${name}=VALUE, the same value`)
 }
+
+/** Removes the command, arguments and variables that a mock may not be given. The pod meant them for the real image. */
+export function withOnlyPermitted<T extends RequestedContainer>(program: ProgramImage, requested: T): T {
+  const isPermitted = (part: Partial<RequestedContainer>): boolean =>
+    checkProgramPermissions(program, { image: requested.image, command: undefined, args: undefined, env: {}, ...part }) === undefined
+  const { command, args } = requested
+  const argv = argvOfProgram(program, requested)
+  const keepsArgv = program.command.every((arg, index) => argv[index] === arg) && isPermitted({ command, args })
+  const env = Object.fromEntries(Object.entries(requested.env).filter(([name, value]) => isPermitted({ env: { [name]: value } })))
+  return { ...requested, env, ...(!keepsArgv && { command: undefined, args: undefined }) }
+}

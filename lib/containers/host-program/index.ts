@@ -1,7 +1,7 @@
 // Defines images that run a host program, the limits on pods that use these images, and the protocol of the I/O port
 // that runs the programs.
 
-export { argvOfProgram, checkProgramPermissions, type ProgramImage } from './host-program-image.js'
+export { argvOfProgram, checkProgramPermissions, type ProgramImage, withOnlyPermitted } from './host-program-image.js'
 export { portVariables, programPorts } from './port-variables.js'
 export * from './protocol.js'
 export { rewriteServiceAddresses } from './rewrite-service-addresses.js'

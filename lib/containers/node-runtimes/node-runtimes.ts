@@ -1,7 +1,13 @@
 // Creates the container runtimes that a kubelet's options select. A runc node also has the stand-in runtime, which runs
 // the images that the user has added to the cluster.
 
-import { type ContainerRuntime, type KubeletOptions, NodeRuntimes, type RuntimeListener } from '../../kubernetes/kubelet/index.js'
+import {
+  type ContainerRuntime,
+  type KubeletOptions,
+  NodeRuntimes,
+  type PullResult,
+  type RuntimeListener
+} from '../../kubernetes/kubelet/index.js'
 import { type Context, machineOf } from '../../runtime/actor/index.js'
 import { findModule, hasExplicitlyMissingTag, imageResolver, type ModuleImage } from '../images/index.js'
 import { type ActorRuntimeOptions, RuncRuntime, runcAddress } from '../runtime/index.js'
@@ -17,6 +23,8 @@ export interface NodeRuntimesOptions extends Pick<KubeletOptions, 'runtime' | 't
   readonly images?: readonly ModuleImage[]
   /** How to treat an image that has no stand-in. The default is 'refuse'. */
   readonly unknownImages?: 'refuse' | 'simulate'
+  /** Whether `images` are mocks, and all other images are simulated. */
+  readonly runsMocks?: boolean
   /** The supervisor sets this at the kubelet's first start after the whole machine was down. */
   readonly boot?: 'restarted' | 'replaced'
 }
@@ -34,7 +42,7 @@ export function createNodeRuntimes(
   options: NodeRuntimesOptions,
   { listener, currentImages, startActor }: NodeRuntimesDependencies
 ): NodeRuntimes {
-  const { tls, boot, startDelayMs = 0, unknownImages = 'refuse' } = options
+  const { tls, boot, startDelayMs = 0, unknownImages = 'refuse', runsMocks = false } = options
   const isUserImage = (image: string): boolean => findModule(image, currentImages() ?? []) !== undefined
   const resolve = imageResolver(unknownImages)
   const pull = (image: string) => {
@@ -55,7 +63,18 @@ export function createNodeRuntimes(
     ensureStarted: () => startActor(actor),
     onRunning: () => listener.actorResponded(actor, runtime())
   })
-  const standIn: ContainerRuntime = new StandInRuntime(ctx, { ...actorOptions(containersThread(machine), () => standIn), pull })
+  const pullMock = (image: string): PullResult => {
+    const pulled = pull(image)
+    if (pulled.ok) return { ...pulled, simulated: !isUserImage(image) }
+    return pulled.reason === 'InvalidImageName' || hasExplicitlyMissingTag(image)
+      ? pulled
+      : { ok: true, image, imageId: image, simulated: true }
+  }
+  const standIn: ContainerRuntime = new StandInRuntime(ctx, {
+    ...actorOptions(containersThread(machine), () => standIn),
+    pull: runsMocks ? pullMock : pull,
+    runsMocks
+  })
   if (options.runtime !== 'runc') return new NodeRuntimes([standIn], isUserImage)
   const runc: ContainerRuntime = new RuncRuntime(ctx, {
     ...actorOptions(runcAddress(machine), () => runc),

@@ -29,6 +29,7 @@ import { containerSystemFiles } from './etc-and-proc-files.js'
 import { Freezer } from './freezer.js'
 import { HostProgram, type PreparedProgram } from './host-program.js'
 import { ContainerPorts } from './listening-ports.js'
+import { awaitMock, idleImage } from './mocks.js'
 import { ContainerClient } from './network-client.js'
 import { type ContainerEvents, type ContainerProtocol, type ContainersProtocol, signalNumbers, signalOf } from './protocol.js'
 import { ContainerPrograms } from './running-program-tracker.js'
@@ -78,7 +79,7 @@ export class StandInContainer {
     this.#ctx = ctx
     this.logWriter = new LogWriter(ctx, config, this.#log)
     this.#startedAtMs = ctx.clusterMs
-    this.#image = imageOf(config.image, args.modules)
+    this.#image = config.role === 'idle' ? idleImage : imageOf(config.image, args.modules)
     this.#argv = argvOf(this.#image, config.command, config.args)
     this.#files = { ...this.#image.files?.(config), ...containerSystemFiles(config) }
     this.shell = new ContainerShell(refs.shell, this.#files, config.mounts, (argv, id) => this.#startShell(argv, id))
@@ -143,15 +144,19 @@ export class StandInContainer {
     if (this.#phase !== 'starting') return
     // The program has daemonized, so the container's main process has exited.
     if (program.running.isDaemon) return this.finish({ exitCode: 0 })
-    if (isSimulated) this.#notes.push(`Image "${config.image}" is not known here: container ${config.name} is simulated`)
+    if (isSimulated && config.role === undefined)
+      this.#notes.push(`Image "${config.image}" is not known here: container ${config.name} is simulated`)
     if (program.shellArgv !== undefined && !(yield* this.#startShell(program.shellArgv, mainRunId))) return
     if (program.moduleUrl !== undefined && !(yield* this.#startModule(program.moduleUrl))) return
     const startError = this.hostProgram && (yield* this.hostProgram.start(this.ports))
     if (startError !== undefined) return void this.#failStart(startError)
-    for (const port of config.ports) yield* this.ports.exposeHostPort(port)
-    if (config.script !== undefined && isSimulated) {
+    if (config.role !== 'idle') for (const port of config.ports) yield* this.ports.exposeHostPort(port)
+    // A module's servers are already listening.
+    if (config.role === 'mock' && (this.hostProgram !== undefined || config.script !== undefined))
+      yield* awaitMock(this.#ctx.port(socketsPort), config, () => this.#phase === 'exited')
+    if (config.script !== undefined && (isSimulated || config.role === 'mock')) {
       if (config.script.afterMs > 0) this.#ctx.run(this.#freezer.gate(this.#exitLater(config.script)))
-      else this.finish({ exitCode: config.script.exitCode })
+      else this.#exitWith(config.script.exitCode)
     }
     if (this.#phase !== 'starting') return
     this.#phase = 'running'
@@ -161,7 +166,7 @@ export class StandInContainer {
 
   *#exitLater({ afterMs, exitCode }: ExitScript): Flow<void> {
     yield* delay(afterMs)
-    this.finish({ exitCode })
+    this.#exitWith(exitCode)
   }
 
   *#startShell(argv: readonly string[], id: number): Flow<boolean> {
@@ -311,6 +316,10 @@ export class StandInContainer {
 
   crash(exitCode: number): void {
     this.write('stderr', `exit ${exitCode}: a fault of \`kabuki chaos\` is in force\n`)
+    this.#exitWith(exitCode)
+  }
+
+  #exitWith(exitCode: number): void {
     if (this.#isModuleRunning) this.#ctx.tell(this.#ctx.port(modulePort), 'signal', { name: 'SIGKILL' })
     this.finish({ exitCode })
   }

@@ -36,4 +36,5 @@ export function* shareWithProgram(shell: Ref<ShellProtocol>, { volumes }: Contai
 
 const isWritable = ({ kept, filesystem }: VolumeFiles): boolean => kept && filesystem !== 'cgroup2'
 
-const isSupported = ({ isNode, folder, devices }: VolumeFiles): boolean => isNode !== true && folder === undefined && devices === undefined
+export const isSupported = ({ isNode, folder, devices }: VolumeFiles): boolean =>
+  isNode !== true && folder === undefined && devices === undefined

@@ -9,6 +9,7 @@ import { shellPort } from '../shell/index.js'
 import type { ContainerArgs } from './container.js'
 import { prepareHostProgram } from './host-program-setup.js'
 import { type MachineVolumes, volumesOwnedBy } from './machine-volumes.js'
+import { adaptToMock } from './mocks.js'
 import { ModuleThreads, needsOwnThread, pauseTimeoutMs } from './pause-threads-running-js-modules.js'
 import { type ContainerEvents, type ContainerProtocol, type ContainersProtocol, containerAddress, type ProcessSignal } from './protocol.js'
 import { type VisibleProcess, visibleProcessesOf } from './visible-processes.js'
@@ -34,6 +35,7 @@ export class StandInContainers {
   readonly #reportsByAddress = new Map<string, ContainerReport>()
   /** The addresses of container actors that were asked to stop. Their deaths are not reported as failures. */
   readonly #stopping = new Set<string>()
+  #startingMocks = 0
   #options: StandInContainersOptions
 
   constructor(ctx: Context<ContainersProtocol>, options: StandInContainersOptions, volumes: MachineVolumes, spawn: SpawnContainer) {
@@ -54,6 +56,15 @@ export class StandInContainers {
   }
 
   *start(config: ContainerConfig): Flow<ContainerReport | Rejection> {
+    if (config.role !== 'mock') return yield* this.#start(config)
+    // `settled` reads this fact, because it cannot see that a mock is loading.
+    this.#ctx.show({ startingMocks: ++this.#startingMocks })
+    const started = yield* this.#start(adaptToMock(config, this.#options.modules ?? []))
+    this.#ctx.show({ startingMocks: --this.#startingMocks })
+    return started
+  }
+
+  *#start(config: ContainerConfig): Flow<ContainerReport | Rejection> {
     const reports = this.#reportsByAddress
     const address = this.#addressOf(config.id)
     if (reports.has(address)) return reject('exists', `container ${config.id}`)
@@ -141,9 +152,10 @@ export class StandInContainers {
   /** Prepares a container's volumes. Returns the arguments for its actor, or an error message if it cannot start. */
   *#prepare(config: ContainerConfig): Flow<ContainerArgs | string> {
     const modules = this.#options.modules ?? []
-    const hasOwnThread = needsOwnThread(config.image, modules)
+    const hasOwnThread = config.role !== 'idle' && needsOwnThread(config.image, modules)
     const args = { config, modules, containers: this.#ctx.self, kubelet: this.#kubelet, hasOwnThread }
     this.#volumes.track(config)
+    if (config.role === 'idle') return args
     if (hasOwnThread) yield* this.#volumes.createOnDisk(config)
     else {
       const error = yield* this.#volumes.prepareSubPaths(config)

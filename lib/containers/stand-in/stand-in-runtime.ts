@@ -22,6 +22,7 @@ import { containersThread } from './protocol.js'
 
 export interface StandInRuntimeOptions extends ActorRuntimeOptions {
   readonly pull: (image: string) => PullResult
+  readonly runsMocks?: boolean
 }
 
 const startTimeoutMs = 30_000
@@ -31,11 +32,13 @@ export const standInCapabilities: RuntimeCapabilities = { programs: true, volume
 export class StandInRuntime extends ActorRuntime implements ContainerRuntime {
   readonly name = 'stand-in'
   readonly capabilities = standInCapabilities
+  readonly runsMocks: boolean
   readonly #thaw: (id: string) => void
   readonly #pull: (image: string) => PullResult
 
   constructor(ctx: ActorRuntimeContext, options: StandInRuntimeOptions) {
     super(ctx, options, startTimeoutMs)
+    this.runsMocks = options.runsMocks === true
     this.#pull = options.pull
     this.#thaw = id => ctx.tell(containersThread(options.machine), 'resumeThread', { id })
   }

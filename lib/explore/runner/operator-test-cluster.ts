@@ -60,8 +60,11 @@ export class ExploreWorker implements RunEnvironment {
   }
 
   static async start(options: SearchOptions, process: ClusterProcess): Promise<ExploreWorker> {
-    const defaults = options.cluster?.images?.length ? defaultsWithImages : clusterDefaults
-    const cluster = await startClusterIn(process, { ...defaults, ...options.cluster }, options.usesMainThread)
+    const hasImages = Boolean(options.cluster?.images?.length)
+    // A user who names a runtime, or wants unknown images to fail, gets the behaviour of any other cluster.
+    const runsMocks = hasImages && options.cluster?.runtime === undefined && options.cluster?.unknownImages !== 'fail'
+    const startOptions = { ...(hasImages ? defaultsWithImages : clusterDefaults), ...options.cluster }
+    const cluster = await startClusterIn(process, startOptions, { usesMainThread: options.usesMainThread === true, runsMocks })
     try {
       // Real containers can run the commands, so they need no canned responses.
       if (options.cluster?.runtime !== 'runc') await cluster.answerExec([{}])

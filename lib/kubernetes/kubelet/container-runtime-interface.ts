@@ -243,6 +243,8 @@ export interface ContainerRuntime {
   readonly name: string
   readonly capabilities: RuntimeCapabilities
   readonly model?: ProgramModel
+  /** Whether the images that are not simulated are mocks. Whatever needs the real image then succeeds, as in a simulated pod. */
+  readonly runsMocks?: boolean
   /** This is absent if the runtime has no status to report, or has not run yet. */
   readonly status?: RuntimeStatus | undefined
   /**

@@ -77,6 +77,8 @@ export interface ContainerConfig {
   readonly readOnlyRootFilesystem: boolean
   readonly terminationMessagePath: string
   readonly terminationMessagePolicy: string // File, FallbackToLogsOnError
+  /** Set only for a runtime with `runsMocks`. An idle container runs nothing, whatever its image is. */
+  readonly role?: 'mock' | 'idle'
   /** For a simulated container: when and how it exits by itself. */
   readonly script: ExitScript | undefined
   /** Set by an injected fault, to make the container exit with this code before its program starts. */

@@ -19,6 +19,7 @@ import {
   verifyRunAsNonRoot
 } from './config.js'
 import { configRetryMs, type PullBackOff, type PullFailure, pullCancelled, pullImage } from './image-pull.js'
+import { runsMock, withOptionalReferences } from './mocked-pod.js'
 import { runOf } from './pod-state-recovery.js'
 import { annotateHostPorts } from './remapped-port-annotations.js'
 
@@ -45,9 +46,10 @@ export function* startContainer(host: PodHost, initialRequest: ContainerStartReq
     const imageId = volumeImageIds.get(volume.of ?? '')
     return imageId === undefined ? volume : { ...volume, imageId }
   })
-  const hasEnvironment = programs || host.runtime.model !== undefined
+  const role = host.runtime.runsMocks ? (runsMock(host.runtime, pod, container) ? 'mock' : 'idle') : undefined
+  const hasEnvironment = (programs && role !== 'idle') || host.runtime.model !== undefined
   const environment = hasEnvironment
-    ? yield* fetchEnvironment(host, pod, container, podIp, pulled.simulated)
+    ? yield* fetchEnvironment(host, pod, role ? withOptionalReferences(container) : container, podIp, pulled.simulated || role === 'mock')
     : ({ ok: true, env: {} } as const)
   const configError = environment.ok
     ? (verifyRunAsNonRoot(pod, container, pulled.user) ??
@@ -61,7 +63,10 @@ export function* startContainer(host: PodHost, initialRequest: ContainerStartReq
       withMissingInputHint(host.runtime, pod.metadata.namespace ?? '', configError ?? '')
     )
   const started = yield* host.runtime.startBare?.(bareConfig(host, request, pulled), pod) ??
-    host.runtime.start(containerConfig(host, { ...request, volumes }, pulled, environment.env))
+    host.runtime.start({
+      ...containerConfig(host, { ...request, volumes: role === 'idle' ? [] : volumes }, pulled, environment.env),
+      ...(role && { role })
+    })
   if (!started.ok)
     return reportFailure(
       host,

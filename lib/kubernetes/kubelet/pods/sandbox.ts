@@ -8,12 +8,13 @@ import { podClaimsOf } from '../../devices/index.js'
 import type { Pod } from '../../kinds/index.js'
 import type { PodRejection } from '../admission/predicates.js'
 import type { ContainerReport, SandboxReport, VolumeFiles } from '../container-runtime-interface.js'
+import { withMockVolumes } from '../containers/mocked-pod.js'
 import { sandboxConfig, unenforcedSecurityWarnings } from '../containers/sandbox-config.js'
 import { findHandler } from '../node/runtime-handlers.js'
 import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
 import { hasCertificates, withOnlyCertificates } from '../volumes/certificate-sources.js'
 import { awaitAttachments, withOnlyObjectVolumes } from '../volumes/modelled-volumes.js'
-import { PodVolumes } from '../volumes/pod-volumes.js'
+import { PodVolumes, type PodVolumesOwner } from '../volumes/pod-volumes.js'
 import { hasDownwardApiVolume } from '../volumes/volume-files.js'
 
 const addressRetryMs = 2_000
@@ -53,7 +54,8 @@ export class PodSandbox {
   constructor(host: PodHost, owner: PodSandboxOwner) {
     this.#host = host
     this.#owner = owner
-    if (host.runtime.capabilities.volumes) this.#volumes = new PodVolumes(host, this)
+    if (host.runtime.runsMocks) this.#volumes = new PodVolumes(host, mockVolumesOwner(host, this))
+    else if (host.runtime.capabilities.volumes) this.#volumes = new PodVolumes(host, this)
     else if (host.runtime.model !== undefined)
       this.#volumes = new PodVolumes(host, { pod: withOnlyObjectVolumes(owner.pod), podIp: '', retryMount: () => this.retryMount() })
     else if (hasCertificates(owner.pod)) {
@@ -249,3 +251,13 @@ export class PodSandbox {
     if (this.#ip !== undefined) this.#host.addresses.release(this.#ip, this.#owner.uid)
   }
 }
+
+const mockVolumesOwner = ({ runtime }: PodHost, owner: PodVolumesOwner): PodVolumesOwner => ({
+  get pod() {
+    return withMockVolumes(runtime, owner.pod)
+  },
+  get podIp() {
+    return owner.podIp
+  },
+  retryMount: () => owner.retryMount()
+})

@@ -9,6 +9,8 @@ import { joinHostPort } from '../../../runtime/std/index.js'
 export interface HandlerOutcome {
   readonly result: 'success' | 'warning' | 'failure' | 'error'
   readonly output: string
+  /** The status of an HTTP response that counts as a failure. */
+  readonly statusCode?: number
 }
 
 /** Extra time to wait beyond an operation's timeout, so that the reply that reports the timeout can arrive. */

@@ -71,7 +71,8 @@ export function* probeHttp(
 }
 
 function evaluateResponse({ status, body }: FetchResponse): HandlerOutcome {
-  if (status < 200 || status >= 400) return { result: 'failure', output: `HTTP probe failed with statuscode: ${status}` }
+  if (status < 200 || status >= 400)
+    return { result: 'failure', output: `HTTP probe failed with statuscode: ${status}`, statusCode: status }
   if (status < 300) return { result: 'success', output: '' }
   return { result: 'warning', output: `Probe terminated redirects, Response body: ${decodeUtf8(body)}` }
 }

@@ -17,7 +17,7 @@ import {
   probeOf,
   recordProbeResult
 } from './probe-state.js'
-import { isSimulated, runProbe } from './prober.js'
+import { hasSimulatedProbes, runProbe } from './prober.js'
 
 export interface ProbedContainer {
   readonly container: Container
@@ -125,7 +125,7 @@ export class PodProbes {
         this.#moveEarlier(container.name, Math.ceil(inMs))
         this.#owner.sync()
       }
-      return [{ inMs, skip: isSimulated(this.#host, container) ? skip : undefined }]
+      return [{ inMs, skip: hasSimulatedProbes(this.#host, container) ? skip : undefined }]
     })
   }
 

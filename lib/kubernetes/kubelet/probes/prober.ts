@@ -23,6 +23,8 @@ export interface HandlerTarget {
 
 const outputCharsMax = 10 << 10
 const notFoundCode = 127
+const unavailableCode = 503
+const mockTimeoutMsMax = 1_000
 const success: HandlerOutcome = { result: 'success', output: '' }
 
 export function* runProbe(host: PodHost, target: HandlerTarget, kind: ProbeKind, probe: Probe): Flow<HandlerOutcome> {
@@ -30,9 +32,12 @@ export function* runProbe(host: PodHost, target: HandlerTarget, kind: ProbeKind,
   const timeoutMs = (probe.timeoutSeconds ?? 1) * 1000
   // The kernel accepts connections for a paused process, so its TCP probes pass.
   const isUnresponsive = (): boolean => probe.tcpSocket === undefined && host.faults.pauses(target.pod, target.container)
-  if (isSimulated(host, target.container)) {
+  if (hasSimulatedProbes(host, target.container)) {
     if (isUnresponsive()) yield* sleep('real', timeoutMs)
     if (isUnresponsive()) return { result: 'failure', output: `timed out after ${formatGoDuration(timeoutMs)}: ${injectedFaultNotice}` }
+    const response = host.runtime.runsMocks ? yield* callMock(host, target, probe, timeoutMs, 'probe') : undefined
+    // Any other failure may only mean that the mock lacks this path, port or protocol.
+    if (response?.statusCode === unavailableCode) return response
     return modelledFailure(host, target, probe) ?? simulatedOutcome(target.pod, target.container.name, kind)
   }
   if (probe.grpc === undefined) return yield* runHandler(host, target, probe, timeoutMs, 'probe')
@@ -68,7 +73,8 @@ export function* runHandler(
     return success
   }
   if (host.runtime.model !== undefined) yield* delay(host.runtime.model.hookMs(handler))
-  if (isSimulated(host, target.container)) return success // A simulated container has no process that could run the handler.
+  if (host.runtime.runsMocks) yield* callMock(host, target, handler, timeoutMs, purpose)
+  if (hasSimulatedProbes(host, target.container)) return success // A simulated container has no process that could run the handler.
   if (handler.exec !== undefined) return yield* exec(host, target, handler.exec.command ?? [], timeoutMs)
   const socket = handler.httpGet ?? handler.tcpSocket
   if (socket === undefined)
@@ -80,6 +86,22 @@ export function* runHandler(
 }
 
 export const isSimulated = ({ runtime }: PodHost, { image = '' }: Container): boolean => runtime.standInFor(image)?.simulated === true
+
+export const hasSimulatedProbes = (host: PodHost, container: Container): boolean => host.runtime.runsMocks || isSimulated(host, container)
+
+/** Sends a mock the HTTP request of a probe or hook, if there is one. */
+function* callMock(
+  host: PodHost,
+  { container, podIp }: HandlerTarget,
+  { httpGet }: LifecycleHandler,
+  timeoutMs: number,
+  purpose: 'probe' | 'lifecycle'
+): Flow<HandlerOutcome | undefined> {
+  if (httpGet === undefined || isSimulated(host, container)) return undefined
+  const port = portNumber(container, httpGet.port)
+  if (typeof port === 'string') return undefined
+  return yield* probeHttp(host, httpGet, { address: podIp, port, timeoutMs: Math.min(timeoutMs, mockTimeoutMsMax) }, purpose)
+}
 
 function* exec(host: PodHost, { id }: HandlerTarget, argv: readonly string[], timeoutMs: number): Flow<HandlerOutcome> {
   const outcome: Outcome<ExecResult> = yield* host.runtime.exec(id, { argv, timeoutMs })
