@@ -112,7 +112,7 @@ export const define = (command: Command): void =>
     .addOption(acceptOption())
     .addOption(writeAcceptOption())
     .option('--show-unused', 'list the permissions from --rbac that the operator did not use')
-    .option('--out <directory>', 'where to save each finding’s log and trace', parseFilePath, '.kabuki/explore')
+    .option('--out <directory>', 'where to save logs, traces and coverage data', parseFilePath, '.kabuki/explore')
     .option('--junit <file>', 'also write the report as JUnit XML', parseFilePath)
     .addOption(outputOption())
     .addHelpText('after', example)

@@ -3,6 +3,15 @@
 export { type Anomaly, findAnomalies, findExcusedDifferences, lastStepMatchesReference } from './anomalies.js'
 export { cacheableRuns, controlRunsNeeded, isReferenceCurrent } from './cached-reference-validity.js'
 export { cannotSeeSteps } from './changes-visible-to-operator.js'
+export { type Coverage, isGeneratedGoFile, pathInModule, summarizeCoverage } from './coverage/coverage-summary.js'
+export {
+  addGoCounters,
+  encodeGoCounters,
+  type GoCounters,
+  type GoFunction,
+  type GoMetadata,
+  parseGoMetadata
+} from './coverage/go-coverage-files.js'
 export { describeFacts } from './facts.js'
 export { accountForFailedCalls, describeFailedCalls } from './failed-calls.js'
 export {

@@ -10,6 +10,7 @@ const width = 80
 const labelWidth = 11
 const otherPlansMax = 6
 const listedMax = 20
+const unreachedMax = 10
 const manifestLinesMax = 14
 
 export function formatReportText(report: Report, { listsUnused = false } = {}): string {
@@ -26,6 +27,7 @@ export function formatReportText(report: Report, { listsUnused = false } = {}): 
     referenceLines(report),
     ended === 'listed' ? ['Plans, in the order they run', ...plans.map(({ id }) => `  ${id}`)] : [],
     permissionLines(report, listsUnused),
+    coverageLines(report),
     list('Plans whose fault did not fire', withOutcome(plans, 'not-fired')),
     list('Undecided plans', withOutcome(plans, 'undecided')),
     summaryLines(report)
@@ -62,6 +64,18 @@ function permissionLines({ rights, plans }: Report, listsUnused: boolean): strin
   return [
     ...(missing.length === 0 ? ['The operator had all the permissions it needed.'] : list('Missing permissions', missing)),
     ...(count === 0 ? [] : unusedLines)
+  ]
+}
+
+function coverageLines({ coverage }: Report): string[] {
+  if (coverage === undefined) return []
+  const { covered, statements, unreached, directory } = coverage
+  const share = `${Math.floor((100 * covered) / statements)}% of the operator's statements ran (${covered} of ${statements}, without generated code).`
+  const functions = unreached.map(({ name, file, line, statements }) => `${name}, ${formatCount(statements, 'statement')}, ${file}:${line}`)
+  return [
+    ...hangingIndent('', `${share} This is a lower bound, because killed processes write no coverage data.`),
+    ...list('The largest functions that no run reached', functions, unreachedMax),
+    ...(directory === undefined ? [] : [`The data for \`go tool covdata\` is in ${directory}`])
   ]
 }
 

@@ -5,6 +5,7 @@
 
 import { type Finding as CommonFinding, type Judgement, verdictOf } from '../../findings/index.js'
 import { formatCount, formatDuration } from '../../runtime/std/index.js'
+import type { Coverage } from './coverage/coverage-summary.js'
 import type { Plan } from './fault-plan.js'
 import type { Finding, ReproductionCount } from './findings.js'
 import type { PermissionReport } from './rbac-usage.js'
@@ -40,6 +41,8 @@ export interface Report extends Judgement {
   /** Lists which spec fields were tested. It is present only with `--fields`. */
   readonly fields?: ReportedFields
   readonly rights?: PermissionReport
+  /** How much of the operator ran. It is present only for a Go program that was built with `-cover`. */
+  readonly coverage?: Coverage
   /** Messages about anything that limited the exploration. */
   readonly notices: readonly string[]
   /** The reasons why the exploration cannot pass even if it has no findings. */
@@ -115,6 +118,7 @@ export interface ExplorationResult {
   readonly findings: readonly Finding[]
   readonly rights?: PermissionReport
   readonly excused?: readonly string[]
+  readonly coverage?: Coverage | undefined
   readonly firstOmitted?: string | undefined
   readonly rejectedFields?: readonly string[]
   readonly notices: readonly string[]
@@ -128,6 +132,8 @@ export interface ReportOptions {
   readonly selection: 'all' | 'some' | 'none' | 'list'
   readonly patienceMs?: number | undefined
   readonly hasRealContainers?: boolean
+  /** Whether the operator is a Go program that was built without `-cover`. */
+  readonly lacksCoverFlag?: boolean
   /** Returns the replay command and the file paths for a finding. */
   readonly artifactsOf: (finding: Finding) => Pick<ReportedFinding, 'replay' | 'log' | 'trace' | 'steps'>
 }
@@ -184,6 +190,7 @@ export function buildExploreReport(exploration: ExplorationResult, options: Repo
     },
     notFound: ended === 'done' && selection === 'all' && firstOmitted === undefined ? accepted.filter(id => !found.has(id)) : [],
     ...{ plans, ...fieldCoverageOf(exploration), ...(rights && reference && { rights }), excused },
+    ...(exploration.coverage && { coverage: exploration.coverage }),
     notTried: notTriedOf(exploration, options),
     notices: [...exploration.notices, ...broadIdNotices]
   } as const
@@ -210,6 +217,7 @@ function notTriedOf({ plans, rejectedFields, rights }: ExplorationResult, option
     lacks('leader') && 'leader changes',
     lacks('upgrade') && 'upgrades (--upgrade-from)',
     rights === undefined && 'permissions (--rbac)',
+    options.lacksCoverFlag === true && 'how much of the operator ran (go build -cover)',
     !hasRealContainers && 'whether pods have their Secrets and ConfigMaps (--runtime runc)',
     `work that follows more than ${formatDuration(Math.min(patienceMs, usualTimerMsMax))} of silence`,
     !isAboutFields && 'failures of periodic reads or of calls to the application'

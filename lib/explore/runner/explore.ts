@@ -5,6 +5,7 @@
 import * as fs from 'node:fs'
 import { readAcceptFile } from '../../findings/node/index.js'
 import { ManifestReader } from '../../manifests/node/index.js'
+import { findExecutable } from '../../runtime/platform/index.js'
 import {
   type CheckOptions,
   type KubernetesObject,
@@ -25,11 +26,13 @@ import {
   type ReportedError,
   realTimeNotices
 } from '../analysis/index.js'
+import { CoverageCollector } from './coverage/coverage-collector.js'
+import { isGoBinary } from './coverage/go-sources.js'
 import { discoverProject } from './discover-project.js'
 import { ExploreError } from './explore-error.js'
 import { writeFindingFiles } from './finding-files.js'
 import { type OperatorSettings, resolveOperatorSettings } from './operator-settings.js'
-import { canUseMainThread } from './operator-test-cluster.js'
+import { canUseMainThread, type WorkerOptions } from './operator-test-cluster.js'
 import type { Exploration, ExploreProgress } from './options-progress-and-result.js'
 import { type ExploreStep, readWorkload } from './read-workload.js'
 import { ReferenceCache } from './reference-cache.js'
@@ -55,7 +58,7 @@ export interface ExploreOptions
   readonly ignore?: readonly string[]
   /** The path of a file with the ids of accepted findings. */
   readonly accept?: string
-  /** The folder for each finding's log and trace. By default, none are written. */
+  /** The folder for each finding's log and trace, and for coverage data. By default, none are written. */
   readonly out?: string
   /**
    * A folder that caches the reference (the runs without faults) for later explorations. It then contains Secret
@@ -92,6 +95,9 @@ export interface CommandLineOptions {
 }
 
 type ReadOptions = ExploreOptions & { readonly [sharedReader]: ManifestReader }
+
+/** What the workers get besides the user's options. It is not part of the cache key. */
+type RunnerOptions = CommandLineOptions & Pick<WorkerOptions, 'coverage'>
 
 const reasonsUnrelatedToDeployment = ['unknown-kind', 'no-such-plan', 'no-fields', 'overloaded']
 const optionNames = [
@@ -156,11 +162,7 @@ function readSettings(options: ReadOptions, notify: (text: string) => void): Ope
  * A Deployment's variables may refer to files or servers that exist only in production. So unless the user asked for the Deployment, an
  * operator that does not work with it gets a second attempt without it. If that also fails, the first error is reported.
  */
-async function exploreWithFallback(
-  options: ReadOptions,
-  commandLine: CommandLineOptions,
-  notify: (text: string) => void
-): Promise<Exploration> {
+async function exploreWithFallback(options: ReadOptions, commandLine: RunnerOptions, notify: (text: string) => void): Promise<Exploration> {
   const startedMs = performance.now()
   const settings = readSettings(options, notify)
   if (options.out !== undefined) prepareFolder(options.out)
@@ -181,7 +183,7 @@ async function exploreWithFallback(
   }
 }
 
-function exploreWithSettings(options: ExploreOptions, settings: OperatorSettings, commandLine: CommandLineOptions): Promise<Exploration> {
+function exploreWithSettings(options: ExploreOptions, settings: OperatorSettings, commandLine: RunnerOptions): Promise<Exploration> {
   const { program, workload, installation } = settings
   return runExploration({
     ...options,
@@ -210,14 +212,19 @@ async function runAndBuildReport(
 ): Promise<Report> {
   const { clock, accept, out, ...rest } = options
   const accepted = readAcceptFile(accept)
-  const exploration = await exploreWithFallback(options, commandLine, notify)
+  const collector = new CoverageCollector()
+  const exploration = await exploreWithFallback(options, { ...commandLine, coverage: collector }, notify)
   const notices = [...exploration.notices, ...realTimeNotices(exploration.reference?.runs ?? [], clock)]
+  const program = findExecutable(options.command[0] ?? '', options.env?.PATH ?? process.env.PATH ?? '', process.cwd()) ?? ''
+  const userFolder = options.env?.GOCOVERDIR?.includes('{dir}') ? undefined : options.env?.GOCOVERDIR
+  const coverage = collector.finish({ program, out, userFolder }, text => notices.push(text))
   return buildExploreReport(
-    { ...exploration, notices },
+    { ...exploration, notices, coverage },
     {
       accepted,
       patienceMs: rest.patienceMs,
       hasRealContainers: rest.cluster?.runtime === 'runc',
+      lacksCoverFlag: !collector.isInstrumented && isGoBinary(program),
       selection:
         commandLine.isListOnly === true
           ? 'list'

@@ -5,10 +5,15 @@ import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import { type ClusterProcess, type Program, type RunningCluster, type StartOptions, startClusterIn } from '../../testing/index.js'
 import { type RecordedRun, secondStorageClass } from '../analysis/index.js'
 import { type Baseline, ClusterRecorder, fetchBaseline } from './cluster-recorder.js'
+import { type CoverageCollector, coverageEnv } from './coverage/coverage-collector.js'
 import { faultRunners } from './inject-planned-faults.js'
 import type { SearchOptions } from './options-progress-and-result.js'
 import type { RunSpec } from './run-recorder.js'
 import { type RunEnvironment, StepRunner } from './single-run-driver.js'
+
+export interface WorkerOptions extends SearchOptions {
+  readonly coverage?: CoverageCollector
+}
 
 export interface RunResult {
   readonly run: RecordedRun
@@ -44,7 +49,7 @@ export const canUseMainThread = ({ setup, steps, cluster = {} }: Pick<SearchOpti
 export class ExploreWorker implements RunEnvironment {
   readonly cluster: RunningCluster
   readonly operator: Program
-  readonly options: SearchOptions
+  readonly options: WorkerOptions
   /** Set if the cluster must not be reused, because a user's step is still running or the run failed. */
   needsReplacement = false
   readonly #baseline: Baseline
@@ -52,14 +57,14 @@ export class ExploreWorker implements RunEnvironment {
   #standby: Program | undefined
   #oldVersion: Program | undefined
 
-  private constructor(cluster: RunningCluster, operator: Program, options: SearchOptions, baseline: Baseline) {
+  private constructor(cluster: RunningCluster, operator: Program, options: WorkerOptions, baseline: Baseline) {
     this.cluster = cluster
     this.operator = operator
     this.options = options
     this.#baseline = baseline
   }
 
-  static async start(options: SearchOptions, process: ClusterProcess): Promise<ExploreWorker> {
+  static async start(options: WorkerOptions, process: ClusterProcess): Promise<ExploreWorker> {
     const hasImages = Boolean(options.cluster?.images?.length)
     // A user who names a runtime, or wants unknown images to fail, gets the behaviour of any other cluster.
     const runsMocks = hasImages && options.cluster?.runtime === undefined && options.cluster?.unknownImages !== 'fail'
@@ -70,7 +75,13 @@ export class ExploreWorker implements RunEnvironment {
       if (options.cluster?.runtime !== 'runc') await cluster.answerExec([{}])
       await relaxClusterLimits(cluster, options.cluster?.nodes === undefined)
       await addSecondStorageClass(cluster)
-      const operator = await cluster.run(options.command, { ...options.program, ...clockOptions(options), start: false })
+      const operator: Program = await cluster.run(options.command, {
+        ...options.program,
+        ...clockOptions(options),
+        env: { ...options.program?.env, ...coverageEnv },
+        onExit: () => options.coverage?.collect(operator.dir),
+        start: false
+      })
       await options.setup?.(cluster)
       await cluster.settled()
       await cluster.remember()
@@ -82,7 +93,10 @@ export class ExploreWorker implements RunEnvironment {
   }
 
   async standby(): Promise<Program> {
-    this.#standby ??= await this.operator.replica({ start: false })
+    this.#standby ??= await this.operator.replica({
+      start: false,
+      onExit: () => this.#standby && this.options.coverage?.collect(this.#standby.dir)
+    })
     return this.#standby
   }
 
@@ -106,6 +120,8 @@ export class ExploreWorker implements RunEnvironment {
 
   async endRun(): Promise<void> {
     this.#runner = undefined
+    // The old version is other code, so it is not measured.
+    await Promise.all([this.operator, this.#standby].map(program => program && this.options.coverage?.stop(program)))
     await Promise.all([this.operator.kill(), this.#standby?.kill(), this.#oldVersion?.kill()])
   }
 

@@ -26,6 +26,7 @@ import type { FailedCall } from './network/failed-calls.js'
 import { hostNetwork, type ProgramNetwork } from './network/program-network.js'
 import { type ClockHost, ProgramClock } from './program-clock.js'
 import type { ProgramPod } from './program-pod.js'
+import { terminate } from './terminate.js'
 import { checkOptions, type OptionTypes } from './validate-options.js'
 import { type WebhookBackend, type WebhookRelay, webhookPortDefault } from './webhook-relay.js'
 
@@ -177,6 +178,19 @@ export class Program {
     // Kill immediately instead of waiting in the queue, because the caller may be holding one of the program's requests.
     const killed = this.#kill()
     return this.#enqueue(() => killed.then(() => this.#kill()))
+  }
+
+  /** Sends SIGTERM, and SIGKILL after the grace period. Resolves to whether the process exited before that. */
+  async [terminate](graceMs: number): Promise<boolean> {
+    const running = this.#process
+    if (running === undefined) return true
+    this.#killed = running
+    running.signal('SIGTERM')
+    if (this.#isPaused) this.resume()
+    const timer = setTimeout(() => running.signal('SIGKILL'), graceMs)
+    const { signal } = await running.ended
+    clearTimeout(timer)
+    return signal !== 'SIGKILL'
   }
 
   restart(): Promise<void> {
