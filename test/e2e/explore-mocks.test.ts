@@ -89,3 +89,10 @@ t.test('probes run if the stand-in runtime is named', { timeout }, async t => {
   await cluster.client.until(created, current => current?.status?.phase === 'Running')
   t.strictSame(await statesOf(cluster), { exec: 'Running' })
 })
+
+t.test('a built-in stand-in still serves beside a mock', { timeout }, async t => {
+  const cluster = await start(t, { images })
+  const args = ['-text=down', '-listen=:8080', '-status-code=503']
+  await cluster.client.create(pod('echo', { containers: [{ name: 'app', image: 'hashicorp/http-echo', args, readinessProbe: get(200) }] }))
+  t.strictSame(await statesOf(cluster), { echo: 'Running' })
+})

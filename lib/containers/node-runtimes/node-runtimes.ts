@@ -23,7 +23,7 @@ export interface NodeRuntimesOptions extends Pick<KubeletOptions, 'runtime' | 't
   readonly images?: readonly ModuleImage[]
   /** How to treat an image that has no stand-in. The default is 'refuse'. */
   readonly unknownImages?: 'refuse' | 'simulate'
-  /** Whether `images` are mocks, and all other images are simulated. */
+  /** Whether `images` are mocks, in pods that are otherwise simulated. */
   readonly runsMocks?: boolean
   /** The supervisor sets this at the kubelet's first start after the whole machine was down. */
   readonly boot?: 'restarted' | 'replaced'
@@ -65,7 +65,7 @@ export function createNodeRuntimes(
   })
   const pullMock = (image: string): PullResult => {
     const pulled = pull(image)
-    if (pulled.ok) return { ...pulled, simulated: !isUserImage(image) }
+    if (pulled.ok) return { ...pulled, isMock: isUserImage(image) }
     return pulled.reason === 'InvalidImageName' || hasExplicitlyMissingTag(image)
       ? pulled
       : { ok: true, image, imageId: image, simulated: true }

@@ -184,6 +184,8 @@ export interface PulledImage extends ImageStatus {
   readonly ok: true
   /** True if containers of this image run no program. */
   readonly simulated: boolean
+  /** With `runsMocks`, this tells a user's image from a built-in stand-in. */
+  readonly isMock?: boolean
   /** The certificate that a simulated container of this image presents over TLS. */
   readonly kubeletCertificate?: KeyPair | undefined
   /** Returns the files that a stand-in image has in the containers of a pod, by absolute path. */

@@ -15,15 +15,19 @@ const selfContainedTypes = ['secret', 'configMap', 'projected', 'downwardAPI', '
 
 /**
  * A mock runs once in a pod, because a second copy would want the same ports. A container that runs to its end with its own command uses
- * a tool of the real image.
+ * a tool of the real image. A built-in stand-in runs where the operator may call it.
  */
 export function runsMock(runtime: Runtime, pod: Pod, { name, image = '' }: Container): boolean {
-  if (runtime.standInFor(image)?.simulated !== false) return false
+  const pulled = runtime.standInFor(image)
+  if (pulled?.simulated !== false) return false
   const { containers, initContainers = [] } = pod.spec
   const isServer = (container: Container): boolean => isSidecar(container) || !exitScriptOf(pod, initContainers.includes(container))
   const candidates = [...containers, ...initContainers].filter(container => container.image === image)
   const servers = candidates.filter(isServer)
-  const chosen = servers.find(({ ports }) => ports?.length) ?? servers[0] ?? candidates.find(({ command }) => !command?.length)
+  const chosen =
+    servers.find(({ ports }) => ports?.length) ??
+    (pulled.isMock ? servers[0] : undefined) ??
+    candidates.find(({ command }) => !command?.length)
   return chosen?.name === name
 }
 
