@@ -53,3 +53,12 @@ t.test('later ticks are no difference, but a duplicate, a missing Job and a wron
   t.strictSame(keysOf([60, 120], { phase: 'Degraded' }), ['differs:widget:default/web:status.phase'])
   t.match(describeFacts(reference, 0)[2], /creates Job default\/web-\* every 1m.* not Widget default\/web .status.active/)
 })
+
+t.test('the ticks during a rest are no write loop', async t => {
+  const { reference } = learnReference([1, 2, 3].map(() => runWith([60], { schedule })))
+  const run = runWith(
+    Array.from({ length: 20 }, (_, tick) => 60 * (tick + 1)),
+    { schedule }
+  )
+  t.strictSame(findAnomalies(reference, { ...run, plan: { kind: 'rest', step: 'create' }, fired: { step: 'create', revision: 0 } }), [])
+})

@@ -2,6 +2,7 @@
 
 import { firstNames, formatDuration } from '../../runtime/std/index.js'
 import type { Reference } from './fault-free-reference.js'
+import { restTicks } from './schedule.js'
 import { isUnready } from './updates/check-whether-spec-works.js'
 
 const namesMax = 3
@@ -37,5 +38,5 @@ function describeTime({ runs: [run] }: Reference, waitedMs: number): string {
       : "The operator does not follow the cluster's clock, so a schedule shows only if a run meets it."
   const { keys, periodMs, fields } = run.schedule
   const ignored = fields.length === 0 ? '' : `, and not ${firstNames(fields, namesMax)}`
-  return `With time alone, the operator creates ${keys[0]} every ${formatDuration(periodMs)}. Only their number at one time is compared${ignored}.`
+  return `With time alone, the operator creates ${keys[0]} every ${formatDuration(periodMs)}. Only their number at one time is compared${ignored}. By default, a rest then lasts ${restTicks} ticks.`
 }

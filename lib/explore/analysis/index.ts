@@ -44,7 +44,7 @@ export { acceptingIdsOf, buildErrorReport, buildExploreReport, type Report, type
 export { formatReportText } from './report-text.js'
 export { isBackgroundRequest, qualifiedResourceOf, stepsUser } from './request-classification.js'
 export { continuationCost, endsLike, findReusableEnd, mergeSteps } from './reusable-runs.js'
-export { findSchedule, hasScheduledObjects, mayHaveTicked, msUntilLead, type Schedule, tickLeadMs } from './schedule.js'
+export { findSchedule, hasScheduledObjects, mayHaveTicked, msUntilLead, restTicks, type Schedule, tickLeadMs } from './schedule.js'
 export { estimateTimeLeftMs } from './time-estimate.js'
 export { FieldNotes, type FieldPlanInfo } from './updates/field-notes.js'
 export { causeOf, mergeUpdateFindings, referenceErrorsOf, type UpdateObservation } from './updates/findings.js'

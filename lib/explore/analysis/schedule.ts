@@ -21,6 +21,8 @@ export interface Schedule {
   readonly delayMs: number
 }
 
+/** By default, a `rest` plan lasts this many ticks, because those of a whole day would take longer than all other plans. */
+export const restTicks = 20
 const minuteMs = 60_000
 /** Timestamps have whole seconds, and a busy operator is late. */
 const jitterMs = 3_000

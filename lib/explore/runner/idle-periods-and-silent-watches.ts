@@ -1,6 +1,6 @@
 // Implements the plans that need the operator to follow the cluster's clock.
 
-import { findAnomalies, type Reference } from '../analysis/index.js'
+import { findAnomalies, type Reference, restTicks } from '../analysis/index.js'
 import { waitUntilQuiet } from './idle-detection.js'
 import { foregroundResources, type StepRunner } from './single-run-driver.js'
 import { waitUntilIdle } from './step-wait-durations.js'
@@ -17,7 +17,8 @@ const silenceMs = 70 * 60_000
 
 export async function passIdleTime(runner: StepRunner): Promise<void> {
   const { record, recorder, clock, spec, signal } = runner
-  const { restMs = restDefaultMs } = runner.environment.options
+  const { schedule } = runner.record
+  const { restMs = schedule === undefined ? restDefaultMs : restTicks * schedule.periodMs } = runner.environment.options
   if (!(await runner.settleStep())) return void (await runner.closeStep(false))
   runner.recordFired()
   const hasAnomaly = recorder.memoize(() =>

@@ -17,7 +17,12 @@ const statusOnlyReason = 'Only the status changes. That costs a write each time,
 
 export const idleActivityOracle: Oracle = context => {
   const faultRevision = context.normalized.run.fired?.revision ?? 0
-  const changes = context.phase.changes.filter(({ revision, object }) => revision > faultRevision && !belongsToJob(object))
+  const { keys = [], fields = [] } = context.normalized.run.schedule ?? {}
+  const isScheduled = (object: ApiObject): boolean =>
+    [...keys, ...fields].some(text => `${text} `.startsWith(`${context.normalized.names.key(object)} `))
+  const changes = context.phase.changes.filter(
+    ({ revision, object }) => revision > faultRevision && !belongsToJob(object) && !isScheduled(object)
+  )
   return [...findWriteLoops(context, changes), ...findDeletions(context, changes, faultRevision)]
 }
 
