@@ -40,5 +40,7 @@ t.test('every path that the documentation mentions exists', async t => {
 })
 
 t.test('every documentation page that a message or comment mentions exists', async t => {
-  t.strictSame(deadPaths(readTextFiles(root, sourceFolders, /\.tsx?$/), ['docs'], existsIn(root)), [])
+  // The lists of operators name paths in the operators' own repositories.
+  const files = readTextFiles(root, sourceFolders, /\.tsx?$/).filter(({ path }) => !/^bench\/operators\/.*-operators\.ts$/.test(path))
+  t.strictSame(deadPaths(files, ['docs'], existsIn(root)), [])
 })
