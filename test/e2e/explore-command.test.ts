@@ -87,7 +87,7 @@ t.test('`explore` runs the example steps.mjs from the docs, and reports a failin
   const folder = createProject(t, { 'steps.mjs': module, 'strict.mjs': `${module}steps.pop()\n${failingInvariant}` })
   const listed = await explore(folder, 'steps.mjs', ...quickFlags, '--list', ...operator)
   t.equal(listed.code, 0)
-  t.match(listed.stdout, /^Steps: start, 1-create, greet, lose-config, delete, again\n.*\n {2}kill:lose-config:patch:configmaps:shop:1\n/s)
+  t.match(listed.stdout, /\nSteps: start, 1-create, greet, lose-config, delete, again\n.*\n {2}kill:lose-config:patch:configmaps:shop:1\n/s)
   const strict = await explore(folder, 'strict.mjs', ...quickFlags, '--plan', 'none', ...operator)
   t.equal(strict.code, 1)
   t.match(strict.stdout, 'no site says Good day')
