@@ -34,7 +34,7 @@ function describeCalls({ inputRuns }: Reference): string[] {
 function describeTime({ runs: [run] }: Reference, waitedMs: number): string {
   if (run?.schedule === undefined)
     return run?.followsClock
-      ? `No schedule was found in ${formatDuration(waitedMs)} of idle time.`
+      ? `No schedule was found in ${formatDuration(waitedMs)} of idle time. Uneven ticks can hide one: if there is one, rerun with --no-cache.`
       : "The operator does not follow the cluster's clock, so a schedule shows only if a run meets it."
   const { keys, periodMs, fields } = run.schedule
   const ignored = fields.length === 0 ? '' : `, and not ${firstNames(fields, namesMax)}`
