@@ -68,3 +68,18 @@ for (const [periodMs, sleepMs, sleeps, timeoutMs] of [
     t.ok(longestMs >= sleeps * sleepMs && longestMs <= sleeps * (sleepMs + 5), `the longest took ${longestMs} ms`)
     t.ok(steps < 6_000, `a day takes ${steps} steps`)
   })
+
+t.test('a long timer fires on time although it was nearly due when the steps grew again', async t => {
+  for (let periodMs = 100; periodMs <= 1_000; periodMs += 50) {
+    const history = new TimerHistory()
+    history.observe(0, [periodMs])
+    history.recordStep()
+    let nowMs = 0
+    for (let steps = 0; nowMs < 60_000; steps++) {
+      history.observe(nowMs, [nowMs + periodMs, 60_000])
+      nowMs += chooseStepMs({ quietMs: nowMs, steps, stepMsMax: 120_000 }, [history.latest])
+      history.recordStep()
+    }
+    t.ok(nowMs <= 60_000 + periodMs, `beside a timer of ${periodMs} ms, it fires at ${nowMs} ms`)
+  }
+})

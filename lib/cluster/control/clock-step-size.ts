@@ -10,6 +10,8 @@
 export interface TimerSnapshot {
   readonly nowMs: number
   readonly dueTimes: readonly number[]
+  /** For each timer, how far away it was when it was first seen. */
+  readonly lengthsMs: readonly number[]
   /** The timers that were already waiting before the last step. */
   readonly carriedOver: readonly number[]
   /** Set if the program seems to wait in the middle of some work. */
@@ -40,28 +42,26 @@ const shortTimerMs = 60_000
 /** Timers that are due this close together always share a step. */
 const precisionMs = 5
 
+const isSameTimer = (a: number, b: number): boolean => Math.abs(a - b) <= sameTimerMs
 const carriedOverTimers = (before: readonly number[], now: readonly number[]): number[] =>
-  now.filter(dueMs => before.some(other => Math.abs(other - dueMs) <= sameTimerMs))
+  now.filter(dueMs => before.some(other => isSameTimer(other, dueMs)))
 
 /** Follows the timers of one process from step to step. */
 export class TimerHistory {
-  latest: TimerSnapshot = { nowMs: 0, dueTimes: [], carriedOver: [], hasExtraTimers: false }
+  latest: TimerSnapshot = { nowMs: 0, dueTimes: [], lengthsMs: [], carriedOver: [], hasExtraTimers: false }
   #count = 0
-  #longTimers: readonly number[] = []
   #beforeStep: readonly number[] = []
   #recentCounts: readonly number[] = []
 
   observe(nowMs: number, dueTimes: readonly number[]): void {
-    const stillLong = new Set(
-      carriedOverTimers(
-        this.#longTimers.filter(dueMs => dueMs > nowMs),
-        dueTimes
-      )
-    )
-    this.#longTimers = dueTimes.filter(dueMs => dueMs - nowMs > shortTimerMs || stillLong.has(dueMs))
-    this.#count = 2 * dueTimes.length - this.#longTimers.length
+    const before = this.latest
+    const lengthsMs = dueTimes.map(dueMs => {
+      const index = before.dueTimes.findIndex(other => other > nowMs && isSameTimer(other, dueMs))
+      return Math.max(dueMs - nowMs, before.lengthsMs[index] ?? 0)
+    })
+    this.#count = dueTimes.length + lengthsMs.filter(ms => ms <= shortTimerMs).length
     const hasExtraTimers = this.#count > Math.min(...this.#recentCounts)
-    this.latest = { nowMs, dueTimes, carriedOver: carriedOverTimers(this.#beforeStep, dueTimes), hasExtraTimers }
+    this.latest = { nowMs, dueTimes, lengthsMs, carriedOver: carriedOverTimers(this.#beforeStep, dueTimes), hasExtraTimers }
   }
 
   recordStep(): void {
@@ -78,8 +78,8 @@ export function chooseStepMs(
   delayMs = Number.POSITIVE_INFINITY
 ): number {
   const strideMs = Math.min(stepMsMax, Math.max(quietMs, strideMsMin * growth ** steps))
-  const waitsMs = snapshots.flatMap(({ nowMs, dueTimes, carriedOver }) =>
-    [...carriedOver, ...dueTimes.filter(dueMs => dueMs - nowMs >= strideMs / 4)].map(dueMs => dueMs - nowMs)
+  const waitsMs = snapshots.flatMap(({ nowMs, dueTimes, lengthsMs, carriedOver }) =>
+    [...carriedOver, ...dueTimes.filter((_, index) => (lengthsMs[index] ?? 0) >= strideMs / 4)].map(dueMs => dueMs - nowMs)
   )
   const allMs = [strideMs, delayMs, ...waitsMs]
   // Timers that are close together share a step, so a thousand of them cost no more steps than a few.
