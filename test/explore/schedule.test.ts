@@ -37,6 +37,10 @@ t.test('a schedule needs enough creations at even intervals', async t => {
     t.equal(findSchedule(runWith(seconds), 4), undefined)
 })
 
+t.test('one late tick does not hide a schedule', async t => {
+  t.match(findSchedule(runWith([60, 175, 180, 240, 300, 360, 420, 480]), 6), { periodMs: 60_000, delayMs: 0 })
+})
+
 t.test('a step begins two seconds before a tick, at any time of day', async t => {
   t.strictSame(
     [0, 58, 59, 3_610].map(second => msUntilLead(schedule, startMs + 1_000 * second)),
@@ -51,7 +55,7 @@ t.test('later ticks are no difference, but a duplicate, a missing Job and a wron
   t.strictSame(keysOf([60, 61, 120]), ['extra:job:default/web-*'])
   t.strictSame(keysOf([]), ['missing:job:default/web-*'])
   t.strictSame(keysOf([60, 120], { phase: 'Degraded' }), ['differs:widget:default/web:status.phase'])
-  t.match(describeFacts(reference, 0)[2], /creates Job default\/web-\* every 1m.* not Widget default\/web .status.active/)
+  t.match(describeFacts(reference, 0)[2], /creates Job default\/web-\* every 1m.* ignores Widget default\/web .status.active/)
 })
 
 t.test('the ticks during a rest are no write loop', async t => {

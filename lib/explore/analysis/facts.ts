@@ -34,9 +34,9 @@ function describeCalls({ inputRuns }: Reference): string[] {
 function describeTime({ runs: [run] }: Reference, waitedMs: number): string {
   if (run?.schedule === undefined)
     return run?.followsClock
-      ? `No schedule was found in ${formatDuration(waitedMs)} of idle time. Uneven ticks can hide one: if there is one, rerun with --no-cache.`
+      ? `In ${formatDuration(waitedMs)} of idle time, the operator created nothing at even intervals.`
       : "The operator does not follow the cluster's clock, so a schedule shows only if a run meets it."
   const { keys, periodMs, fields } = run.schedule
-  const ignored = fields.length === 0 ? '' : `, and not ${firstNames(fields, namesMax)}`
-  return `With time alone, the operator creates ${keys[0]} every ${formatDuration(periodMs)}. Only their number at one time is compared${ignored}. By default, a rest then lasts ${restTicks} ticks.`
+  const ignored = fields.length === 0 ? '' : `, and ignores ${firstNames(fields, namesMax)}`
+  return `With time alone, the operator creates ${keys[0]} every ${formatDuration(periodMs)}. kabuki compares how many one tick creates${ignored}. By default, a rest then lasts ${restTicks} ticks.`
 }

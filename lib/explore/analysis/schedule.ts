@@ -23,6 +23,8 @@ export interface Schedule {
 
 /** By default, a `rest` plan lasts this many ticks, because those of a whole day would take longer than all other plans. */
 export const restTicks = 20
+/** Only the latest ticks must be even, so that one late tick does not hide a schedule for good. */
+const recentTicks = 6
 const minuteMs = 60_000
 /** Timestamps have whole seconds, and a busy operator is late. */
 const jitterMs = 3_000
@@ -59,7 +61,9 @@ export function findSchedule({ steps }: RecordedRun, ticksMin: number): Schedule
   // An object that is recreated under the same name is more likely a bug.
   const recurring = [...created].filter(([key, group]) => key.includes('*') && ticksOf(group).length >= ticksMin - 1)
   for (const [key, group] of recurring) {
-    const times = ticksOf(group).map(([first]) => createdMs(first as ApiObject))
+    const times = ticksOf(group)
+      .slice(-recentTicks)
+      .map(([first]) => createdMs(first as ApiObject))
     // The first object may make up for a tick that has passed.
     const gaps = times.slice(2).map((ms, index) => ms - (times[index + 1] as number))
     const [firstMs = 0, secondMs = 0, lastMs = 0] = [times[0], times[1], times.at(-1)]
@@ -81,7 +85,12 @@ export function findSchedule({ steps }: RecordedRun, ticksMin: number): Schedule
     )
     if (times.slice(1).every(ms => ms % minuteMs <= jitterMs))
       return { keys, fields, periodMs: minuteMs * Math.round(periodMs / minuteMs), anchorMs: lastMs - (lastMs % minuteMs), delayMs: 0 }
-    return { keys, fields, periodMs, delayMs: Math.min(periodMs, firstMs - createdMs((changes[0] as StoreChange).object)) }
+    return {
+      keys,
+      fields,
+      periodMs,
+      delayMs: Math.min(periodMs, createdMs((group[0] as StoreChange).object) - createdMs((changes[0] as StoreChange).object))
+    }
   }
   return undefined
 }
