@@ -27,6 +27,12 @@ const editsFor = (properties: object, spec = {}): string[] =>
 const table: [string, object, object, string[]][] = [
   ['a boolean with a default', { on: { ...boolean, default: true } }, {}, ['set .on false']],
   ['an enum', { mode: { ...string, enum: ['a', 'b'] } }, { mode: 'a' }, ['change .mode "b"', 'remove .mode undefined']],
+  [
+    'every value of an enum',
+    { mode: { ...string, enum: ['a', 'b', 'c'] } },
+    { mode: 'a' },
+    ['change .mode "b"', 'remove .mode undefined', 'change .mode "c"']
+  ],
   ['a count', { replicas: integer }, { replicas: 3 }, ['change .replicas 4', 'remove .replicas undefined', 'zero .replicas 0']],
   ['a count at its maximum', { replicas: { ...integer, minimum: 1, maximum: 3, default: 3 } }, {}, ['set .replicas 2']],
   ['a count that must be large', { copies: { ...integer, minimum: 1_000 } }, {}, []],
@@ -94,6 +100,14 @@ t.test('minimizing two versions of an object keeps the differing field, required
   t.strictSame(
     removePaths(versions, findRemovablePaths(versions, root)),
     [true, false].map(on => sampleOf({ ...small, tls: { on } }))
+  )
+})
+
+t.test('the first object of a map is edited', async t => {
+  const edits = editsFor({ groups: { type: 'object', additionalProperties: object({ on: boolean }) } }, { groups: { a: {}, b: {} } })
+  t.strictSame(
+    edits.filter(edit => edit.startsWith('set')),
+    ['set .groups.a.on true']
   )
 })
 

@@ -4,7 +4,7 @@
 import { type ApiObject, deepEqual, isMap } from '../../../kubernetes/object/index.js'
 import { minimalValueOf, scalarCandidates } from './candidate-values.js'
 import { isClaimSpecSchema, isContainerSchema, isKubernetesSetting, knownValuesOf, propertiesToEdit } from './known-values.js'
-import { childOf, childSchemaOf, type FieldPath, type FieldSchema, withValue } from './schema.js'
+import { childOf, childSchemaOf, entrySchemaOf, type FieldPath, type FieldSchema, withValue } from './schema.js'
 
 export interface FieldEdit {
   readonly path: FieldPath
@@ -79,15 +79,22 @@ const childField = (parent: Field, segment: FieldPath[number]): Field => ({
   absentParents: parent.absentParents + (parent.value === undefined ? 1 : 0)
 })
 
+/** The sample's own parts cost little depth, because the operator is known to read them. */
+function rankOf({ path, schema, value, absentParents }: Field, isKnown: boolean): number {
+  const isMeaningful = isKnown || value !== undefined || schema.type === 'boolean' || schema.enum !== undefined
+  return Math.min(path.length, 3 + absentParents) / 4 + absentParents / 2 + (isMeaningful ? 0 : 1)
+}
+
 function editsWithin(field: Field): FieldEdit[] {
   const { path, schema, value, isRequired, absentParents, switchPath } = field
   if (path.length > depthMax) return []
   const current = value ?? schema.default
   const known = knownValuesOf(nameOf(path), schema, current ?? field.implied)
-  const rank = path.length / 4 + absentParents / 2 + (known !== undefined || value !== undefined || schema.type === 'boolean' ? 0 : 1)
+  const rank = rankOf(field, known !== undefined)
   const isSetting = isKubernetesSetting(path) && (isSwitch(nameOf(path), schema) || (known !== undefined && switchPath === undefined))
+  const isSwitchedOff = switchPath !== undefined && !deepEqual(switchPath, path)
   const edit = (how: FieldEdit['how'], values: readonly unknown[], overrides?: Partial<FieldEdit>): FieldEdit => ({
-    ...{ path, how, values, rank: rank + rankPenalties[how] },
+    ...{ path, how, values, rank: rank + rankPenalties[how] + (isSwitchedOff ? 2 : 0) },
     ...(isSetting && { isKubernetesSetting: true }),
     ...overrides
   })
@@ -98,6 +105,10 @@ function editsWithin(field: Field): FieldEdit[] {
   const mayBeZero = schema.type === 'integer' && schema.enum === undefined && (schema.minimum ?? 0) <= 0 && current !== 0
   return [
     values.length > 0 && edit(value === undefined ? 'set' : 'change', values, guess),
+    // Each value of an enum selects other code.
+    ...(schema.enum === undefined ? [] : values.slice(1)).map(other =>
+      edit(value === undefined ? 'set' : 'change', [other], { rank: rank + 1 })
+    ),
     value === undefined &&
       values.length > 1 &&
       schema.type !== 'boolean' &&
@@ -114,13 +125,13 @@ function editsWithin(field: Field): FieldEdit[] {
   ].filter(candidate => candidate !== false)
 }
 
-const valueSchemaOf = ({ items, additionalProperties }: FieldSchema): FieldSchema | undefined =>
-  items ?? (typeof additionalProperties === 'object' ? additionalProperties : undefined)
+const valueSchemaOf = (schema: FieldSchema): FieldSchema | undefined => schema.items ?? entrySchemaOf(schema)
 
 const isText = (schema: FieldSchema): boolean => (valueSchemaOf(schema) ?? schema).type === 'string' && schema.enum === undefined
 
-/** Returns the children of a field that are edited. In a list, only the first item is edited. */
-function childSegmentsOf({ schema }: Field): FieldPath {
+/** Returns the children of a field that are edited. In a list or a map of objects, only the first is edited. */
+function childSegmentsOf({ schema, value }: Field): FieldPath {
+  if (entrySchemaOf(schema)?.properties !== undefined) return isMap(value) ? Object.keys(value).slice(0, 1) : []
   return schema.items?.properties === undefined ? propertiesToEdit(schema) : [0]
 }
 

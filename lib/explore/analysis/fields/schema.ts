@@ -29,8 +29,12 @@ export function childOf(value: unknown, segment: FieldPath[number]): unknown {
   return (isMap(value) ? getOwn(value, segment) : undefined) ?? undefined
 }
 
+/** Returns the schema of a map's values. */
+export const entrySchemaOf = (schema: FieldSchema | undefined): FieldSchema | undefined =>
+  typeof schema?.additionalProperties === 'object' ? schema.additionalProperties : undefined
+
 export const childSchemaOf = (schema: FieldSchema | undefined, segment: FieldPath[number]): FieldSchema | undefined =>
-  typeof segment === 'number' ? schema?.items : getOwn(schema?.properties, segment)
+  typeof segment === 'number' ? schema?.items : (getOwn(schema?.properties, segment) ?? entrySchemaOf(schema))
 
 export const hasProperties = ({ properties }: FieldSchema, ...names: readonly string[]): boolean =>
   names.every(name => getOwn(properties, name) !== undefined)
