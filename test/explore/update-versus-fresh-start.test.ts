@@ -210,6 +210,23 @@ t.test('two ignored fields are two findings, unless the operator never updates t
   t.strictSame(plansOf(), [['port', 'type']])
 })
 
+t.test('three fields that stay in one object are one finding, which lists them all', async t => {
+  const observations = ['affinity', 'hostNetwork', 'nodeSelector'].map(field => ({
+    ...{ change: { id: field, text: '' }, isOneField: true, status: 'finding' },
+    verdict: verdictFor({ a: put('Service web', { spec: { [field]: 1 } }), b: put('Service web', { spec: {} }) })
+  }))
+  const linesOf = items => mergeUpdateFindings(items, new Set(['Service default/web'])).map(({ lines }) => lines.length)
+  t.strictSame(linesOf(observations.slice(1)), [1, 1])
+  t.strictSame(linesOf(observations), [3])
+  const [first] = observations
+  const symptoms = first.verdict.symptoms.map(symptom => ({ ...symptom, oracle: 'recovery', id: 'unrecovered', cause: 'unrecovered' }))
+  t.strictSame(
+    linesOf([{ ...first, verdict: { ...first.verdict, symptoms } }, first]),
+    [1],
+    'a broken value of the field has the same cause'
+  )
+})
+
 t.test('one field that no object receives is one finding', async t => {
   const labelled = (labels: object): Work =>
     both(...['Service web', 'ConfigMap web', 'Secret web'].map(key => put(key, { metadata: { labels } })))

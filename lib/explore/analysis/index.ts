@@ -47,8 +47,9 @@ export { continuationCost, endsLike, findReusableEnd, mergeSteps } from './reusa
 export { findSchedule, hasScheduledObjects, mayHaveTicked, msUntilLead, restTicks, type Schedule, tickLeadMs } from './schedule.js'
 export { estimateTimeLeftMs } from './time-estimate.js'
 export { FieldNotes, type FieldPlanInfo } from './updates/field-notes.js'
-export { causeOf, mergeUpdateFindings, referenceErrorsOf, type UpdateObservation } from './updates/findings.js'
+export { bugSymptomsOf, mergeUpdateFindings, referenceErrorsOf, type UpdateObservation } from './updates/findings.js'
 export { describeUnreadySample } from './updates/unready-sample.js'
+export { findCauses } from './updates/update-causes.js'
 export {
   canLeaveStep,
   evaluateUpdate,

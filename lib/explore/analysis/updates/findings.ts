@@ -3,6 +3,7 @@
 import { addToMultimap, firstLines } from '../../../runtime/std/index.js'
 import type { Finding } from '../findings.js'
 import type { StateDifference } from '../oracle.js'
+import { findCauses, isNeverUpdated } from './update-causes.js'
 import { type UpdateSymptom, workloadKindPattern } from './update-versus-fresh-diff.js'
 import { isBugSymptom, type UpdateVerdict } from './update-versus-fresh-verdict.js'
 
@@ -22,22 +23,20 @@ interface Sighting {
 }
 
 const linesMax = 8
+const otherFieldsMax = 20
 
-/** `updatedKeys` has the objects that the operator changed in any update. If it never changes one, that is one bug for all its fields. */
-export const causeOf = (symptom: UpdateSymptom, updatedKeys: ReadonlySet<string>): string =>
-  isNeverUpdated(symptom, updatedKeys) ? `never updated ${symptom.difference?.key}` : symptom.cause
+const shorten = (lines: readonly string[], max: number): readonly string[] => (lines.length <= max ? lines : firstLines(lines, max - 1))
 
-const isNeverUpdated = ({ oracle, difference, isImmutable }: UpdateSymptom, updatedKeys: ReadonlySet<string>): boolean =>
-  oracle === 'update' && !isImmutable && difference?.path !== undefined && !updatedKeys.has(difference.key)
+export const bugSymptomsOf = ({ status, verdict }: UpdateObservation): UpdateSymptom[] =>
+  status === 'note' ? [] : verdict.symptoms.filter(isBugSymptom)
 
 export function mergeUpdateFindings(observations: readonly UpdateObservation[], updatedKeys: ReadonlySet<string>): Finding[] {
   const bugs = new Map<string, Sighting[]>()
   const causesById = new Map<string, string>() // An id keeps its first cause, so that no two findings have the same id.
+  const causeOf = findCauses(observations.flatMap(bugSymptomsOf), updatedKeys)
   for (const observation of observations) {
-    const { symptoms } = observation.verdict
-    const bugSymptoms = observation.status === 'note' ? [] : symptoms.filter(isBugSymptom)
-    for (const symptom of bugSymptoms) {
-      if (!causesById.has(symptom.id)) causesById.set(symptom.id, causeOf(symptom, updatedKeys))
+    for (const symptom of bugSymptomsOf(observation)) {
+      if (!causesById.has(symptom.id)) causesById.set(symptom.id, causeOf(symptom))
       addToMultimap(bugs, causesById.get(symptom.id) as string, { observation, symptom })
     }
   }
@@ -75,11 +74,16 @@ function findingOf(sightings: readonly Sighting[], updatedKeys: ReadonlySet<stri
   const { change, verdict, status, manifests } = observation
   const distinct = (select: (sighting: Sighting) => string | readonly string[]): string[] => [...new Set(sightings.flatMap(select))]
   const lines = distinct(item => (item.observation === observation ? item.symptom.line : []))
+  // Each further field gets one line, so that merging hides nothing that needs a fix.
+  const fields = new Set(verdict.symptoms.map(({ fieldCause }) => fieldCause))
+  const otherLines = distinct(({ symptom: { fieldCause, line } }) =>
+    fieldCause && !fields.has(fieldCause) && fields.add(fieldCause) ? line : []
+  )
   const times = status === 'finding' ? 2 : 1
   return {
     ...{ id: lead.id, ids: distinct(({ symptom }) => symptom.id), formerIds: distinct(({ symptom }) => symptom.formerIds ?? []) },
     ...{ verdict: status, oracle: lead.oracle, title: lead.title, step: verdict.step, run: verdict.run, change },
-    lines: lines.length <= linesMax ? lines : firstLines(lines, linesMax - 1),
+    lines: [...shorten(lines, linesMax), ...shorten(otherLines, otherFieldsMax)],
     ...(lead.harm !== undefined && { harm: lead.harm }),
     ...(manifests !== undefined && { manifests }),
     ...{ withFault: { times: 0, of: 0 }, withoutFault: { times, of: times } },

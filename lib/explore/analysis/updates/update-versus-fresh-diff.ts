@@ -29,6 +29,8 @@ export interface UpdateSymptom {
   readonly formerIds?: readonly string[] | undefined
   /** Identifies the underlying bug. Symptoms with the same cause are merged into one finding. */
   readonly cause: string
+  /** The cause that the same difference has in an update between two specs that work. */
+  readonly fieldCause?: string | undefined
   readonly title: string
   readonly line: string
   readonly harm?: string | undefined
@@ -141,12 +143,13 @@ function symptomOf(comparison: UpdateComparison, difference: StateDifference): D
   const harm = isRolloutStuck
     ? 'A StatefulSet does not replace a pod that is not ready, and the operator does not delete the pod.'
     : isImmutable && 'Kubernetes cannot change this field. No validation rejects the update, and no status or Event says so.'
-  const cause =
-    isRecovery || path === undefined ? symptomId(category, key) : symptomId('field', key, wholeFieldPattern.exec(path)?.[0] ?? path)
+  const fieldCause = path && symptomId('field', key, wholeFieldPattern.exec(path)?.[0] ?? path)
+  const cause = (!isRecovery && fieldCause) || symptomId(category, key)
   return {
     oracle: isRecovery ? 'recovery' : 'update',
     id: path === undefined ? symptomId(category, key) : symptomId(category, key, path),
     cause: isRolloutStuck ? 'stuck rollout' : cause,
+    fieldCause,
     title: titles[category],
     line:
       path === undefined

@@ -4,12 +4,13 @@
 
 import { formatYaml } from '../../../kubernetes/yaml/index.js'
 import {
-  causeOf,
+  bugSymptomsOf,
   evaluateUpdate,
   FieldNotes,
   type FieldPath,
   type FieldPlanInfo,
   type Finding,
+  findCauses,
   findRemovablePaths,
   isBugSymptom,
   mergeUpdateFindings,
@@ -137,7 +138,7 @@ export class UpdateTrials {
       bugs.every(bug => confirmed.some(other => select(other) === select(bug)))
     if (isKnown(({ cause }) => cause)) return true
     // So far, the symptoms belong to another finding. That changes if a later plan updates their object.
-    const isMerged = isKnown(symptom => causeOf(symptom, this.#updatedKeys))
+    const isMerged = isKnown(findCauses(this.#observations.flatMap(bugSymptomsOf), this.#updatedKeys))
     this.confirming++
     const confirmation = this.#confirm(plan, first, observation, isMerged ? 'last' : 'first').finally(() => {
       this.confirming--
