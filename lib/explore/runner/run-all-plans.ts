@@ -26,6 +26,7 @@ import type { LateWrite, LearnedReference } from './learn-from-fault-free-runs.j
 import type { RunResult } from './operator-test-cluster.js'
 import type { PlanResult, SearchOptions } from './options-progress-and-result.js'
 import type { RunSpec } from './run-recorder.js'
+import { SlowPlans } from './slow-plans.js'
 import { lateWritesMax } from './step-wait-durations.js'
 import type { UpdatePlan } from './updates/update-plans.js'
 import { UpdateTrials } from './updates/update-trials.js'
@@ -59,6 +60,7 @@ export class Search implements TrialRunner {
   readonly #patientRuns: RecordedRun[] = []
   readonly #updates: UpdateTrials
   readonly #plans: SelectedPlans
+  readonly #slowPlans: SlowPlans
   readonly shortTimeoutMs: number
   readonly #context: SearchContext
   readonly #learned: LearnedReference
@@ -82,6 +84,7 @@ export class Search implements TrialRunner {
 
   constructor(context: SearchContext, learned: LearnedReference, plans: SelectedPlans) {
     this.#plans = plans
+    this.#slowPlans = new SlowPlans(context.options.plans === undefined ? context.options.forMs : undefined)
     this.#context = context
     this.#learned = learned
     this.firstOmitted = learned.firstOmitted
@@ -163,21 +166,35 @@ export class Search implements TrialRunner {
     if (plan !== undefined) this.#recoveryMs.set(plan.kind, Math.max(this.#recoveryMs.get(plan.kind) ?? 0, silenceMs + timerMarginMs))
   }
 
-  #run(spec: () => Omit<RunSpec, 'reference'>, priority: JobPriority, costAfter?: ContinuationCost): Promise<RunResult> {
-    return this.#context.pool.run(() => ({ ...spec(), reference: this.trials.reference }), priority, this.#signal, costAfter)
+  #run(
+    spec: () => Omit<RunSpec, 'reference'>,
+    priority: JobPriority,
+    costAfter?: ContinuationCost,
+    overrun?: AbortSignal
+  ): Promise<RunResult> {
+    const signal = overrun === undefined ? this.#signal : AbortSignal.any([this.#signal, overrun])
+    return this.#context.pool.run(() => ({ ...spec(), reference: this.trials.reference }), priority, signal, costAfter)
   }
 
-  /** A plan whose fault does not fire is retried once, after all other plans have run. */
+  /** A plan that is too slow, or whose fault does not fire, is retried once, after all other plans have run. */
   async #runPlan(plan: Plan): Promise<void> {
     const spec = () => ({ plan, patienceMs: Math.max(this.shortTimeoutMs, this.#recoveryMs.get(plan.kind) ?? 0) })
     const costAfter: ContinuationCost = earlier => {
       const end = this.#endOf(earlier)
       return end && continuationCost(plan, end)
     }
+    const runInTurn = async (onStart: () => void, overrun?: AbortSignal): Promise<RecordedRun> => {
+      const start = (): ReturnType<typeof spec> => {
+        onStart()
+        return spec()
+      }
+      return (await this.#run(start, 'in-turn', costAfter, overrun)).run
+    }
     const evaluations: Promise<unknown>[] = []
     for (const priority of ['in-turn', 'last'] as const) {
       try {
-        const run = await this.run(spec, priority, costAfter)
+        const run = await (priority === 'last' ? this.run(spec, priority, costAfter) : this.#slowPlans.tryQuickly(plan.kind, runInTurn))
+        if (run === undefined) continue
         this.#results.set(plan, { plan, outcome: run.fired === undefined ? 'not-fired' : 'passed', ms: run.ms })
         const checks = [...this.#checkLateWrites(run.steps.map(({ name }) => name)), this.#evaluate(run)]
         evaluations.push(...checks.map(check => check.catch(error => this.#recordFailure(plan, error))))
