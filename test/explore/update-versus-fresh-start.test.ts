@@ -227,6 +227,22 @@ t.test('three fields that stay in one object are one finding, which lists them a
   )
 })
 
+t.test('a rollout that never ends in the status gives no verdict if calls fail', async t => {
+  const phase = (value: string): Work => put('Widget web', { status: { phase: value } })
+  const start = both(pod('True'), phase('Fine'))
+  const replace: Work = both(({ operator }) => operator.remove('Pod web-0'), pod('True'))
+  const fail: Work = script => script.record({ failedCalls: [{ target: 'web:80', reason: 'simulated' }] })
+  const isBlocked = (...works: Work[]) =>
+    verdictFor({ a: start, b: start, update: both(...works, phase('Rolling')), undo: phase('Fine') }).symptoms[0].isBlocked
+  t.strictSame([isBlocked(replace, fail), isBlocked(replace), isBlocked(fail)], [true, undefined, undefined])
+})
+
+t.test('a fresh start without pods has failed only if its status is also incomplete', async t => {
+  const ready = status({ type: 'Ready', status: 'True' })
+  t.strictSame(summary({ a: both(pod('True'), ready) }), [])
+  t.strictSame(summary({ a: both(pod('True'), ready), b: ready }), ['left-behind:pod:default/web-N'])
+})
+
 t.test('one field that no object receives is one finding', async t => {
   const labelled = (labels: object): Work =>
     both(...['Service web', 'ConfigMap web', 'Secret web'].map(key => put(key, { metadata: { labels } })))

@@ -1,6 +1,7 @@
 // States what the runs without faults showed about the pods, the calls to the application, and time. Each limits what a pass means.
 
 import { firstNames, formatDuration } from '../../runtime/std/index.js'
+import { describeTargets } from './failed-calls.js'
 import type { Reference } from './fault-free-reference.js'
 import { restTicks } from './schedule.js'
 import { isUnready } from './updates/check-whether-spec-works.js'
@@ -22,10 +23,8 @@ function describePods({ steps }: Reference): string {
 }
 
 function describeCalls({ inputRuns }: Reference): string[] {
-  const targets = new Set(
-    inputRuns.flatMap(({ steps }) => steps.flatMap(({ failedCalls = [] }) => failedCalls.map(({ target }) => target)))
-  )
-  if (targets.size > 0) return [`Calls to ${firstNames([...targets], namesMax)} fail, so what follows from their responses is not tested.`]
+  const calls = inputRuns.flatMap(({ steps }) => steps.flatMap(({ failedCalls = [] }) => failedCalls))
+  if (calls.length > 0) return [`Calls to ${describeTargets(calls)} fail, so what follows from their responses is not tested.`]
   return inputRuns.some(({ hasUnseenCalls }) => hasUnseenCalls)
     ? ['The operator is not isolated, so kabuki cannot see whether its connections fail.']
     : ['No connection of the operator fails.']

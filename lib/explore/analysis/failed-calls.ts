@@ -12,11 +12,17 @@ const explanations = {
   simulated: 'pods are simulated. Supply a mock as an image, or pass --runtime runc'
 }
 
+/** The names of pods may be random, so one pod stands for all with the same port. */
+export function describeTargets(calls: NonNullable<RecordedStep['failedCalls']>): string {
+  const targets = new Map(calls.toReversed().map(({ target }) => [target.replace(/^pod .*:/, ''), target]))
+  return firstNames([...targets.values()].sort(), targetsMax)
+}
+
 /** Returns one message for each reason why calls failed in these steps. */
 export const describeFailedCalls = (steps: readonly RecordedStep[]): string[] =>
   Object.entries(explanations).flatMap(([reason, explanation]) => {
     const calls = steps.flatMap(({ failedCalls = [] }) => failedCalls).filter(call => call.reason === reason)
-    const targets = firstNames([...new Set(calls.map(({ target }) => target))], targetsMax)
+    const targets = describeTargets(calls)
     return calls.length === 0 ? [] : `The operator's connections failed (${targets}), because ${explanation}.`
   })
 

@@ -17,11 +17,11 @@ export const noNamePatterns: NamePatterns = { patterns: [], stable: new Set() }
 export const timePlaceholder = '<time>'
 
 /**
- * Matches RFC 3339 timestamps and their Go and Python variants, compact timestamps such as 20261226055615, and Unix
- * times for the years 2023 to 2039 in units from seconds to nanoseconds.
+ * Matches RFC 3339 timestamps and their Go and Python variants, HTTP dates, compact timestamps such as 20261226055615,
+ * and Unix times for the years 2023 to 2039 in units from seconds to nanoseconds.
  */
 const timestampPattern =
-  /\d{4}-\d\d-\d\d[T ]\d\d[:-]\d\d[:-]\d\d(?:\.\d+)?(?:Z| ?[+-]\d\d:?\d\d(?: [A-Z]{3,4})?)?(?: m=[+-][\d.]+)?|\b20[23]\d[01]\d[0-3]\d[tT-]?\d{6}[zZ]?\b|\b(?:1[789]|2[01])\d{8}(?:\d{3}){0,3}(?:\.\d+)?\b/g
+  /\d{4}-\d\d-\d\d[T ]\d\d[:-]\d\d[:-]\d\d(?:\.\d+)?(?:Z| ?[+-]\d\d:?\d\d(?: [A-Z]{3,4})?)?(?: m=[+-][\d.]+)?|\b\w{3}, \d\d? \w{3} \d{4} \d\d:\d\d:\d\d\b|\b20[23]\d[01]\d[0-3]\d[tT-]?\d{6}[zZ]?\b|\b(?:1[789]|2[01])\d{8}(?:\d{3}){0,3}(?:\.\d+)?\b/g
 const uidPattern = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g
 const addressPattern = /\b\d{1,3}(?:\.\d{1,3}){3}\b|\b[0-9a-f]{1,4}(?::[0-9a-f]{0,4}){2,7}/g
 const generatedSuffixPattern = new RegExp(`^[${nameAlphabet}]{5}$`)

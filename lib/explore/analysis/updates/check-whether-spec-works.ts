@@ -83,8 +83,14 @@ export function describeSilentFailure(sample: StepSample, baseline: StepSample):
  */
 export function mayHaveGivenUp(fresh: StepSample, baseline: StepSample, isGuess: boolean): boolean {
   const [children, baselineChildren] = [childrenIn(fresh), childrenIn(baseline)]
-  return (
-    children.length < baselineChildren.length &&
-    (children.length === 0 || (isGuess && children.every(key => baselineChildren.includes(key))))
-  )
+  if (children.length >= baselineChildren.length || !children.every(key => baselineChildren.includes(key))) return false
+  const hasLostPods = hasPods(baseline) && !hasPods(fresh) && statusFieldCount(fresh) < statusFieldCount(baseline)
+  return children.length === 0 || isGuess || hasLostPods
 }
+
+const hasPods = ({ step }: StepSample): boolean => step.objects.some(({ kind }) => kind === 'Pod')
+
+const statusFieldCount = (sample: StepSample): number =>
+  userObjectsIn(sample)
+    .flatMap(object => [...(sample.state.get(sample.normalized.names.key(object))?.fields.keys() ?? [])])
+    .filter(path => path.startsWith('.status')).length

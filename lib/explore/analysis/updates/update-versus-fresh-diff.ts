@@ -4,6 +4,7 @@
 
 import { controllerOf } from '../../../kubernetes/object/index.js'
 import { isExtra } from '../differences-from-reference.js'
+import { describeFailedCalls } from '../failed-calls.js'
 import type { Reference } from '../fault-free-reference.js'
 import { describeFailingRequest } from '../offending-write.js'
 import { type StateDifference, symptomId } from '../oracle.js'
@@ -73,6 +74,7 @@ export function diffUpdate(reference: Reference, input: UpdateComparison): Updat
       .filter(item => layerOf(comparison, item) === layer && !earlier.some(({ difference }) => followsFrom(comparison, item, difference)))
       .map(item => ({ ...symptomOf(comparison, item), excuse: noteReasonOf(comparison, item, rejection) }))
       .map(symptom => (isWriteRejected ? symptom : accountForUnreadySample(reference, comparison, symptom)))
+      .map(symptom => (layer === 'status' ? accountForUnconfirmedRollout(comparison, symptom) : symptom))
     symptoms.push(...own.map(symptom => withSharedCause(symptom, own, isWriteRejected)))
   }
   const excused = [...all.filter(item => !differences.includes(item)), ...symptoms.flatMap(item => (item.excuse ? item.difference : []))]
@@ -94,6 +96,15 @@ function accountForUnreadySample(reference: Reference, comparison: UpdateCompari
   if (!isHeldBack || symptom.excuse !== undefined) return symptom
   const excuse = describeUnreadySample(reference, comparison.fresh[0])
   return excuse === undefined ? symptom : { ...symptom, excuse, isBlocked: true }
+}
+
+/** After it has replaced a pod, an operator may ask its application before it calls the rollout finished. */
+function accountForUnconfirmedRollout({ updated }: UpdateComparison, symptom: DifferenceSymptom): DifferenceSymptom {
+  const [excuse] = describeFailedCalls([updated.step])
+  const hasReplacedPod = updated.normalized.run.steps.some(
+    ({ role, changes }) => role === 'user' && changes.some(({ type, object }) => type === 'deleted' && object.kind === 'Pod')
+  )
+  return excuse === undefined || symptom.excuse !== undefined || !hasReplacedPod ? symptom : { ...symptom, excuse, isBlocked: true }
 }
 
 /** Whether a difference only repeats one from an earlier layer: it has the same values, or its object belongs to the other. */
