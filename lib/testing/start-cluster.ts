@@ -99,7 +99,15 @@ export class RunningCluster {
 
   /** Resolves to the path of a kubeconfig for a service account, such as `'shop/till'`, or for any user. RBAC applies to it. */
   kubeconfigFor(account: Account): Promise<string> {
-    return kubeconfigFor(this, account, client => this.#call('certify', { client }) as Promise<{ cert: string; key: string }>)
+    return this.#kubeconfigFor(account)
+  }
+
+  #kubeconfigFor(account: Account, keyPem?: string): Promise<string> {
+    return kubeconfigFor(
+      this,
+      account,
+      client => this.#call('certify', { client: { ...client, keyPem } }) as Promise<{ cert: string; key: string }>
+    )
   }
 
   /**
@@ -115,7 +123,7 @@ export class RunningCluster {
       client: this.client,
       programs: this.#programs,
       count: (what: 'groups' | 'users') => ++this.#counts[what],
-      kubeconfigFor: (account: Account) => this.kubeconfigFor(account),
+      kubeconfigFor: (account: Account, keyPem: string) => this.#kubeconfigFor(account, keyPem),
       certificate: () => this.certificate(),
       tokenFor: (client: object) => this.#call('programToken', client) as Promise<string>,
       follow: (params: FollowParams) => this.#call('follow', params) as Promise<boolean>,

@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { freePort } from '../../lib/cluster/index.js'
+import { freePort, readKubeconfig } from '../../lib/cluster/index.js'
 import { Client, type Program, startCluster } from '../../lib/testing/index.js'
 import { canIsolate } from '../../lib/testing/run/linux-namespaces.js'
 import { isAlive } from '../host.js'
@@ -99,6 +99,7 @@ t.test('an operator run from its release manifest gets its RBAC permissions, web
   t.strictSame((await client.read({ ...shop, apiVersion: 'example.com/v2' })).spec, { convertedBy: operator.user })
   t.strictSame([await waitForLeaseStatus(operator), operator.skipped, operator.fixedPorts()], ['201', ['Deployment manager'], []])
   t.strictSame(await client.list('apps/v1', 'Deployment'), [])
+  t.match(readKubeconfig(operator.kubeconfig).key, /^-----BEGIN RSA PRIVATE KEY/, 'older Java clients can read the key')
   for (const kubeconfig of [operator.kubeconfig, await cluster.kubeconfigFor('shops/manager')]) {
     const operatorClient = new Client(kubeconfig)
     t.equal((await operatorClient.list('coordination.k8s.io/v1', 'Lease', { namespace: 'shops' })).length, 1)

@@ -36,8 +36,11 @@ export function writeKubeconfigs(dataDir: string, server: string, credentials: C
   if (shape.controllerManagers === 0) writeFileAtomically(join(dataDir, 'pki', 'sa.key'), signingKeyPem)
 }
 
-/** Converts a key to the `EC PRIVATE KEY` format, because fabric8's Java client assumes that every `PRIVATE KEY` is an RSA key. */
-const toSec1Pem = (keyPem: string): string => createPrivateKey(keyPem).export({ type: 'sec1', format: 'pem' }).toString()
+/** Converts a key to a format that names its type, because fabric8's Java client assumes that every `PRIVATE KEY` is an RSA key. */
+function toTypedPem(keyPem: string): string {
+  const key = createPrivateKey(keyPem)
+  return key.export({ type: key.asymmetricKeyType === 'rsa' ? 'pkcs1' : 'sec1', format: 'pem' }).toString()
+}
 
 /** Writes the kubeconfig as JSON, which is valid YAML. Only its owner can read the file, because it contains a private key. */
 export function writeKubeconfig(path: string, { cluster, user, server, caPem, client, namespace }: KubeconfigOptions): void {
@@ -50,7 +53,7 @@ export function writeKubeconfig(path: string, { cluster, user, server, caPem, cl
     clusters: [{ name: cluster, cluster: { server, 'certificate-authority-data': base64(caPem) } }],
     contexts: [{ name: context, context: { cluster, user, ...(namespace === undefined ? {} : { namespace }) } }],
     users: [
-      { name: user, user: { 'client-certificate-data': base64(client.certPem), 'client-key-data': base64(toSec1Pem(client.keyPem)) } }
+      { name: user, user: { 'client-certificate-data': base64(client.certPem), 'client-key-data': base64(toTypedPem(client.keyPem)) } }
     ]
   }
   mkdirSync(dirname(path), { recursive: true })

@@ -96,10 +96,12 @@ export const certifyServer = ({ authority }: Pki, nowMs: number): CertificateAnd
 export interface ClientIdentity {
   readonly user: string
   readonly groups: readonly string[]
+  /** The private key to certify. The default is a new one. */
+  readonly keyPem?: string
 }
 
-export const issueClientCertificate = ({ authority }: Pki, { user, groups }: ClientIdentity, nowMs: number): CertificateAndKey =>
-  makeLeaf(authority, { commonName: user, organizations: groups, hosts: [] }, validityPeriod(nowMs, leafDays))
+export const issueClientCertificate = ({ authority }: Pki, { user, groups, keyPem }: ClientIdentity, nowMs: number): CertificateAndKey =>
+  makeLeaf(authority, { commonName: user, organizations: groups, hosts: [] }, validityPeriod(nowMs, leafDays), keyPem)
 
 /** Returns a bearer token for a user and its groups. The API server checks it in `tokens-for-programs-on-host.ts`. */
 export function programToken(signingKeyPem: string, { user, groups }: ClientIdentity): string {

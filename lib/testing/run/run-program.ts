@@ -10,6 +10,7 @@ import type { Account } from '../user-kubeconfigs.js'
 import { install, webhooksOf } from './apply-installation.js'
 import { reservedPorts } from './network/packet-rules.js'
 import { createIsolatedNetwork, hostNetwork } from './network/program-network.js'
+import { programKeyPem } from './program-key.js'
 import { createProgramPod } from './program-pod.js'
 import { Program, type Programs, type ReplicaOptions, replicaOptionTypes } from './program-under-test.js'
 import { type InstallOptions, readInstallation } from './read-installation.js'
@@ -39,7 +40,7 @@ export interface ProgramHost {
   readonly programs: Programs
   /** Returns the next number, starting at 1. */
   count(what: 'groups' | 'users'): number
-  kubeconfigFor(account: Account): Promise<string>
+  kubeconfigFor(account: Account, keyPem: string): Promise<string>
   tokenFor(client: { readonly user: string; readonly groups: readonly string[] }): Promise<string>
   certificate(): Promise<{ readonly cert: string; readonly key: string; readonly ca: string }>
   follow(params: FollowParams): Promise<boolean>
@@ -61,6 +62,7 @@ const certificateFolders = ['.', `${webhookFolder}/serving-certs`]
 export async function run(host: ProgramHost, command: readonly string[], options: RunOptions): Promise<Program> {
   const { client } = host
   const { words, cwd } = readCommand(command, options)
+  const keyPem = programKeyPem()
   const installation = readInstallation(options)
   const { namespace, grants, skipped } = installation
   const { cert, key, ca } = await host.certificate()
@@ -73,7 +75,7 @@ export async function run(host: ProgramHost, command: readonly string[], options
   const identity = async () => {
     const user = `program-${host.count('users')}`
     const groups = grants === undefined ? [group, 'system:masters'] : [group]
-    const kubeconfig = readFileSync(await host.kubeconfigFor({ user, groups, namespace }), 'utf8').replace(
+    const kubeconfig = readFileSync(await host.kubeconfigFor({ user, groups, namespace }, await keyPem), 'utf8').replace(
       new URL(host.api).origin,
       api.origin
     )

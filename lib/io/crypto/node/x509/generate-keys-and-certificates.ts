@@ -125,9 +125,13 @@ export function makeAuthority(period: ValidityPeriod): CertificateAndKey {
 export function makeLeaf(
   authority: CertificateAndKey,
   { commonName, organizations, hosts }: LeafSubject,
-  period: ValidityPeriod
+  period: ValidityPeriod,
+  keyPem?: string
 ): CertificateAndKey {
-  const { privateKey, publicKey } = makeKeys()
+  const { privateKey, publicKey } =
+    keyPem === undefined
+      ? makeKeys()
+      : { privateKey: createPrivateKey(keyPem), publicKey: createPublicKey(keyPem).export({ type: 'spki', format: 'der' }) }
   const issuer = issuerOf(authority.certPem)
   const extensions = [
     extension(oids.constraints, sequence(), true),
