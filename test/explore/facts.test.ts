@@ -1,7 +1,7 @@
 // Tests that a report says only what the recorded runs show.
 
 import t from 'tap'
-import { describeFacts, describeUnreadySample, findAnomalies, learnReference } from '../../lib/explore/analysis/index.js'
+import { describeFacts, describeFlapping, describeUnreadySample, findAnomalies, learnReference } from '../../lib/explore/analysis/index.js'
 import { RunScript } from './fake-run-builder.js'
 
 function runWith(work) {
@@ -26,6 +26,17 @@ t.test('the facts name unready pods and failed calls', async t => {
   t.match(
     factsOf(s => s.record({ failedCalls })),
     /Calls to web:80 fail/
+  )
+})
+
+t.test('the facts quote an error in the status, without its time', async t => {
+  const status = { phase: 'Failed', message: 'cannot read the key at Thu, 31 Dec 2026 16:33:20 GMT' }
+  t.match(
+    describeFacts(
+      referenceOf(s => s.operator.put('Widget web', { status })),
+      0
+    ).at(-1),
+    /says: cannot read the key at <time> GMT$/
   )
 })
 
@@ -55,4 +66,18 @@ t.test('a write that was made is never called missing', async t => {
   t.equal(harmOf(write({ a: 'x' }), write({})), 'create configmaps default/web')
   t.equal(harmOf(write({}, { a: 'x' }, { b: 'y' }), write({}, { a: 'x' })), 'update configmaps default/web, made only 1 of 2 times')
   t.equal(harmOf(write({}, { a: 'x' }), write({})), 'missing write: update configmaps default/web')
+})
+
+t.test('a condition flaps only if it flips often and quickly', async t => {
+  const describe = (count, everyMs) => {
+    const requests = Array.from({ length: count }, (_, revision) => ({ revision, atMs: revision * everyMs }))
+    const changes = requests.map(({ revision }) => {
+      const conditions = [{ type: 'Ready', status: revision % 2 ? 'True' : 'False', message: 'no token' }]
+      return { revision, object: { kind: 'Widget', metadata: { name: 'web' }, status: { conditions } } }
+    })
+    return describeFlapping({ requests, changes })
+  }
+  t.equal(describe(50, 100), 'The condition Ready of Widget web keeps flipping: no token')
+  t.equal(describe(20, 100), undefined)
+  t.equal(describe(500, 2_500), undefined)
 })

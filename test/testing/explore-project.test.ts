@@ -2,10 +2,11 @@
 
 import { join } from 'node:path'
 import t from 'tap'
-import { discoverProject } from '../../lib/explore/runner/discover-project.js'
+import { discoverProject, reviseProject } from '../../lib/explore/runner/discover-project.js'
+import { RejectedStepError } from '../../lib/explore/runner/explore-error.js'
 import { resolveOperatorSettings } from '../../lib/explore/runner/operator-settings.js'
 import { type ExploreStep, readWorkload } from '../../lib/explore/runner/read-workload.js'
-import { type RunOptions, resolveVariables } from '../../lib/testing/index.js'
+import { type RunOptions, resolveVariables, unservedWebhookNote } from '../../lib/testing/index.js'
 import { hideTools, skipWithoutTools, withTools } from '../manifests/tools.js'
 import { binding, crd, deployment, documents, fromField, kubebuilderConfig, object, role, site } from './operator-project-fixture.js'
 
@@ -147,4 +148,19 @@ t.test('the operator sees the objects of the steps, whichever namespace its mani
 
 t.test("a binding may refer to a role by the name that kustomize's prefix gives it", async t => {
   t.strictSame(resolve({ rbac: [role(), binding('ClusterRole', 'sites-manager-role')] }).roles, ['manager-role'])
+})
+
+t.test('a discovered sample or webhook that fails is left out with a notice', async t => {
+  const project = { webhooks: [{}], steps: [{ name: 'a' }, { name: 'b' }] }
+  const unserved = new RejectedStepError('a', 'failed calling webhook "v"', unservedWebhookNote)
+  const invalid = new RejectedStepError('a', 'spec.size: Required value', '')
+  const notices = []
+  const revise = (from, error, options = {}) => reviseProject(from, options, error, text => notices.push(text))
+  t.strictSame(revise(project, unserved), { ...project, webhooks: [] })
+  t.strictSame(revise(project, invalid), { ...project, steps: [{ name: 'b' }] })
+  t.match(notices, [/without them/, /sample a, .*Required value/])
+  t.equal(revise(project, unserved, { webhooks: 'mine.yaml' }), undefined, "the user's own webhooks stay")
+  t.equal(revise({ ...project, webhooks: [] }, unserved), undefined)
+  t.equal(revise({ steps: [{ name: 'a' }] }, invalid), undefined, 'the last sample stays')
+  t.equal(revise(project, new RejectedStepError('a', 'failed calling webhook "v": EOF', '')), undefined, 'a broken webhook is an error')
 })

@@ -1,16 +1,17 @@
 // States what the runs without faults showed about the pods, the calls to the application, and time. Each limits what a pass means.
 
-import { firstNames, formatDuration } from '../../runtime/std/index.js'
+import { firstNames, formatDuration, truncateToWidth } from '../../runtime/std/index.js'
 import { describeTargets } from './failed-calls.js'
 import type { Reference } from './fault-free-reference.js'
 import { restTicks } from './schedule.js'
-import { isUnready } from './updates/check-whether-spec-works.js'
+import { isUnready, statusErrorsIn } from './updates/check-whether-spec-works.js'
 
 const namesMax = 3
+const errorLengthMax = 400
 
 /** `waitedMs` is how long an operator that follows the clock was left alone. */
-export const describeFacts = (reference: Reference, waitedMs: number): string[] =>
-  [describePods(reference), describeCalls(reference), describeTime(reference, waitedMs)].flat()
+export const describeFacts = (reference: Reference, waitedMs = 0): string[] =>
+  [describePods(reference), describeCalls(reference), describeTime(reference, waitedMs), describeStatus(reference)].flat()
 
 function describePods({ steps }: Reference): string {
   const samples = [...steps.values()].map(({ samples: [first] }) => first).filter(({ step }) => step.role === 'user')
@@ -31,6 +32,8 @@ function describeCalls({ inputRuns }: Reference): string[] {
 }
 
 function describeTime({ runs: [run] }: Reference, waitedMs: number): string {
+  if (run?.followsClock && run.schedule === undefined && waitedMs === 0)
+    return 'The last step was not reached in time to look for a schedule.'
   if (run?.schedule === undefined)
     return run?.followsClock
       ? `In ${formatDuration(waitedMs)} of idle time, the operator created nothing at even intervals.`
@@ -38,4 +41,11 @@ function describeTime({ runs: [run] }: Reference, waitedMs: number): string {
   const { keys, periodMs, fields } = run.schedule
   const ignored = fields.length === 0 ? '' : `, and ignores ${firstNames(fields, namesMax)}`
   return `With time alone, the operator creates ${keys[0]} every ${formatDuration(periodMs)}. kabuki compares how many one tick creates${ignored}. By default, a rest then lasts ${restTicks} ticks.`
+}
+
+/** The longest text usually has the cause. */
+function describeStatus({ steps }: Reference): string[] {
+  const last = [...steps.values()].map(({ samples: [first] }) => first).findLast(({ step }) => step.role === 'user')
+  const [error] = last === undefined ? [] : statusErrorsIn(last).sort((a, b) => b.length - a.length)
+  return error === undefined ? [] : [`Without any fault, a status of your objects says: ${truncateToWidth(error, errorLengthMax)}`]
 }

@@ -13,11 +13,11 @@ type RunSearch = (learned: LearnedReference, isSerial: boolean, context: SearchC
 
 export function cacheReference(
   { options, pool, notice }: SearchContext,
-  { reference, quietMs, firstOmitted }: LearnedReference,
+  { reference, quietMs, idleMs, firstOmitted }: LearnedReference,
   fixedPorts: readonly number[]
 ): void {
   if (firstOmitted !== undefined) return
-  const problem = options.cache?.write({ runs: cacheableRuns(reference), quietMs, fixedPorts, inCluster: pool.inCluster })
+  const problem = options.cache?.write({ runs: cacheableRuns(reference), quietMs, idleMs, fixedPorts, inCluster: pool.inCluster })
   if (problem !== undefined) notice(`The reference could not be kept for a replay: ${problem}`)
 }
 
@@ -38,7 +38,7 @@ export async function searchWithCachedReference(context: SearchContext, search: 
   const signal = AbortSignal.any([context.signal, stale.signal])
   const [, searched] = await Promise.allSettled([
     isReferenceValid(context, cached, reference).then(isValid => isValid || stale.abort()),
-    search({ reference, runs: cached.runs, quietMs: cached.quietMs }, isSerial, { ...context, signal })
+    search({ reference, runs: cached.runs, quietMs: cached.quietMs, idleMs: cached.idleMs }, isSerial, { ...context, signal })
   ])
   if (!stale.signal.aborted && searched.status === 'rejected') throw searched.reason
   if (!stale.signal.aborted && searched.status === 'fulfilled' && searched.value === undefined) return true

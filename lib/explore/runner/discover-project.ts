@@ -22,9 +22,10 @@ import {
   workloadKinds
 } from '../../testing/index.js'
 import { discoverSamples } from './discover-samples.js'
+import { RejectedStepError } from './explore-error.js'
 import { type ExploreStep, stepPathsIn } from './read-workload.js'
 
-type ProjectManifests = Pick<InstallOptions, 'crds' | 'rbac' | 'webhooks'>
+type Project = Pick<InstallOptions, 'crds' | 'rbac' | 'webhooks'> & { readonly steps: readonly ExploreStep[] }
 
 const isCrd = hasKindIn(['CustomResourceDefinition'])
 const isRbac = hasKindIn([...roleKinds, ...bindingKinds])
@@ -42,7 +43,7 @@ export function discoverProject(
   options: InstallOptions,
   notify: (text: string) => void,
   reader = new ManifestReader({ onNotice: notify })
-): ProjectManifests & { readonly steps: readonly ExploreStep[] } {
+): Project {
   const config = readConfig(join(root, 'config'), reader)
   const files = config.length > 0 ? config : readDeploy(join(root, 'deploy'), reader)
   const all = files.flatMap(({ objects }) => objects)
@@ -73,6 +74,27 @@ export function discoverProject(
     .objects.map(({ object }) => object)
     .filter(isCrd)
   return { ...manifests, steps: discoverSamples(root, definitions, notify, reader) }
+}
+
+/** Takes back the choice of kabuki that caused the error. It returns undefined if there is none. */
+export function reviseProject(
+  project: Project,
+  options: InstallOptions,
+  error: unknown,
+  notify: (text: string) => void
+): Project | undefined {
+  if (!(error instanceof RejectedStepError)) return undefined
+  if (error.lacksWebhookServer) {
+    if (options.webhooks !== undefined || [project.webhooks ?? []].flat().length === 0) return undefined
+    notify(
+      "The operator does not serve the project's webhooks with the certificate in {dir}, so kabuki goes on without them. A finding may then need a spec that they would reject or change."
+    )
+    return { ...project, webhooks: [] }
+  }
+  const steps = project.steps.filter(step => typeof step === 'string' || step.name !== error.step)
+  if (steps.length === 0 || steps.length === project.steps.length || error.refusal.includes('failed calling webhook')) return undefined
+  notify(`Skipped the sample ${error.step}, because the API rejects it: ${error.refusal}`)
+  return { ...project, steps }
 }
 
 /** Reads the default overlay, and the usual folders that it does not include. */

@@ -2,6 +2,7 @@
 
 import { stripVTControlCharacters } from 'node:util'
 import { truncateToWidth } from '../../runtime/std/index.js'
+import { unservedWebhookNote } from '../../testing/index.js'
 
 type Reason =
   | 'not-started'
@@ -33,6 +34,24 @@ export class ExploreError extends Error {
     this.reason = reason
     this.advice = advice
     this.output = excerptLog(log)
+  }
+}
+
+/** The API rejected one of the user's steps, or could not call a webhook for it. */
+export class RejectedStepError extends ExploreError {
+  readonly step: string
+  readonly refusal: string
+  readonly lacksWebhookServer: boolean
+
+  constructor(step: string, refusal: string, log: string) {
+    const lacksWebhookServer = refusal.includes('failed calling webhook') && log.includes(unservedWebhookNote)
+    const advice = lacksWebhookServer
+      ? "The operator does not serve its webhooks with kabuki's certificate. Turn its webhook server on, with {dir} as the folder of the certificate. To skip the project's config/webhook, pass --env ENABLE_WEBHOOKS=false."
+      : 'Fix the step so that it succeeds on a cluster that runs this operator.'
+    super('step-refused', `step ${step} failed with no fault injected: ${refusal}`, advice, log)
+    this.step = step
+    this.refusal = refusal
+    this.lacksWebhookServer = lacksWebhookServer
   }
 }
 

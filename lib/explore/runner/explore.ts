@@ -28,8 +28,8 @@ import {
 } from '../analysis/index.js'
 import { CoverageCollector } from './coverage/coverage-collector.js'
 import { isGoBinary } from './coverage/go-sources.js'
-import { discoverProject } from './discover-project.js'
-import { ExploreError } from './explore-error.js'
+import { discoverProject, reviseProject } from './discover-project.js'
+import { ExploreError, RejectedStepError } from './explore-error.js'
 import { writeFindingFiles } from './finding-files.js'
 import { type OperatorSettings, resolveOperatorSettings } from './operator-settings.js'
 import { canUseMainThread, type WorkerOptions } from './operator-test-cluster.js'
@@ -129,9 +129,18 @@ export async function exploreAndReport(options: ExploreOptions, commandLine: Com
       onCommand,
       onNotice: notify
     })
-    const discovered = commandLine.project === undefined ? {} : discoverProject(commandLine.project, options, notify, reader)
-    const report = await runAndBuildReport({ ...options, ...discovered, [sharedReader]: reader }, commandLine, notify)
-    return { ...report, notices: [...notices, ...report.notices] }
+    let project = commandLine.project === undefined ? undefined : discoverProject(commandLine.project, options, notify, reader)
+    for (let spentMs = 0; ; spentMs = performance.now() - startedMs) {
+      const limit = options.forMs !== undefined && { forMs: options.forMs - spentMs }
+      try {
+        const report = await runAndBuildReport({ ...options, ...project, ...limit, [sharedReader]: reader }, commandLine, notify)
+        return { ...report, tookMs: report.tookMs + Math.round(spentMs), notices: [...notices, ...report.notices] }
+      } catch (error) {
+        const hasTime = performance.now() - startedMs < (options.forMs ?? Number.POSITIVE_INFINITY)
+        project = project && hasTime ? reviseProject(project, options, error, notify) : undefined
+        if (project === undefined) throw error
+      }
+    }
   } catch (error) {
     return { ...buildErrorReport(toErrorDetails(error), performance.now() - startedMs), notices: [...notices] }
   }
@@ -174,7 +183,8 @@ async function exploreWithFallback(options: ReadOptions, commandLine: RunnerOpti
     const isImplicit = options.deployment === undefined && settings.installation.deployment !== undefined
     const hasTime = !options.signal?.aborted && spentMs < (options.forMs ?? Number.POSITIVE_INFINITY)
     const isBug = reason === 'restless' || programmingErrorPattern.test(output)
-    if (!isImplicit || isBug || !hasTime || reasonsUnrelatedToDeployment.includes(reason)) throw error
+    const isInvalid = error instanceof RejectedStepError && !error.refusal.includes('webhook')
+    if (!isImplicit || isBug || isInvalid || !hasTime || reasonsUnrelatedToDeployment.includes(reason)) throw error
     notify(`Trying again without the Deployment's variables and Pod, as with --no-deployment, after this error: ${message}`)
     const second = { ...options, deployment: false, ...(options.forMs !== undefined && { forMs: options.forMs - spentMs }) }
     const exploration = await exploreWithSettings(second, readSettings(second, notify), commandLine).catch(() => undefined)

@@ -4,12 +4,9 @@
 import { formatDuration } from '../../runtime/std/index.js'
 import {
   cannotSeeSteps,
-  describeFailedCalls,
   findDivergingStep,
-  isBackgroundRequest,
   learnReference,
   mayHaveTicked,
-  qualifiedResourceOf,
   type RecordedRun,
   type Reference,
   type Schedule,
@@ -18,10 +15,10 @@ import {
 import type { ClusterPool } from './cluster-pool.js'
 import { ExploreError } from './explore-error.js'
 import { StepLimit } from './learning-budget.js'
-import { detectOverload } from './machine-overload-detection.js'
 import type { RunResult } from './operator-test-cluster.js'
 import type { SearchOptions } from './options-progress-and-result.js'
 import { hasActed, type RunSpec } from './run-recorder.js'
+import { failureOf, neverWritesError, portInUse, withFailedCalls } from './startup-errors.js'
 import { lateWritesMax } from './step-wait-durations.js'
 
 export interface LearnedReference {
@@ -30,6 +27,8 @@ export interface LearnedReference {
   readonly runs: readonly RecordedRun[]
   /** How long a step had to be idle to count as over. */
   readonly quietMs: number
+  /** How long an operator that follows the clock was left alone. */
+  readonly idleMs?: number | undefined
   /** The first step that there was no time to learn. */
   readonly firstOmitted?: string | undefined
 }
@@ -42,8 +41,6 @@ export interface LateWrite {
   readonly hasCreated: boolean
 }
 
-/** The last alternative is the message of Windows. */
-const portInUse = /address already in use|EADDRINUSE|only one usage of each socket address/i
 const firstRuns = 4
 const runsMax = 9
 /** How long each step is watched for late writes when the runs disagree. */
@@ -175,74 +172,4 @@ async function findLateWrite(
   const results = await Promise.all(steps.map(lastStep => pool.run(() => ({ patienceMs: quietMs, lastStep, lateWaitMs }), 'first', signal)))
   const last = results.find(({ lateWrites }) => lateWrites > 0 && lateWrites < lateWritesMax)?.run.steps.at(-1)
   return last && { step: last.name, silenceMs: quietMs + last.silenceMs, hasCreated: mayHaveTicked(last) }
-}
-
-/** Returns the reason why a run without faults cannot serve as a reference. */
-function failureOf({ run, operatorRequests }: RunResult): ExploreError | undefined {
-  const { log, steps, exits } = run
-  const [exit] = exits
-  const last = steps.at(-1)
-  if (exit !== undefined) {
-    const cause = exit.signal === null ? `with code ${exit.code}` : `on ${exit.signal}`
-    const [reason, when] = exit.step === 'start' ? (['not-started', 'at startup'] as const) : (['exited', `in step ${exit.step}`] as const)
-    const lostLease = /leader ?election lost/i.test(log) ? detectOverload() : undefined
-    return new ExploreError(
-      reason,
-      `the operator exited ${cause} ${when}, with no fault injected`,
-      withFailedCalls(run, lostLease ?? exitAdvice(run, operatorRequests)),
-      log
-    )
-  }
-  if (operatorRequests.length === 0)
-    return new ExploreError('not-started', 'the operator is running but sends no API requests', withFailedCalls(run, connectAdvice), log)
-  if (last?.refusal !== undefined) {
-    const message = `step ${last.name} failed with no fault injected: ${last.refusal}`
-    if (/has no kind|could not find the requested resource|404 page not found/.test(last.refusal))
-      return new ExploreError('unknown-kind', message, crdAdvice, log)
-    return new ExploreError('step-refused', message, 'Fix the step so that it succeeds on a cluster that runs this operator.', log)
-  }
-  if (last?.isAtRest === false)
-    return new ExploreError(
-      'restless',
-      `the operator never settles in step ${last.name}, with no fault injected`,
-      withFailedCalls(run, neverSettlesAdvice(run)),
-      log
-    )
-  return undefined
-}
-
-function neverWritesError({ run, operatorRequests }: RunResult): ExploreError {
-  const open = operatorRequests.filter(entry => entry.verb === 'watch' && entry.code === 200 && !isBackgroundRequest(entry))
-  const watched = new Set(open.map(entry => `${qualifiedResourceOf(entry)}${entry.namespace && ` in ${entry.namespace}`}`))
-  const watches = watched.size === 0 ? 'It watches nothing.' : `It watches ${[...watched].join(', ')}.`
-  const requests = run.steps.flatMap(step => step.requests)
-  const advice = deniedAdvice(requests) ?? `${watches} Make sure that a step creates an object of a kind and namespace that it watches.`
-  return new ExploreError('never-writes', 'the operator changes nothing in any step', withFailedCalls(run, advice), run.log)
-}
-
-const withFailedCalls = ({ steps }: RecordedRun, advice: string): string => [...describeFailedCalls(steps), advice].join('\n')
-
-const connectAdvice =
-  'The operator must use $KUBECONFIG, or log in as in a pod, which needs a mount namespace. If it takes a flag, pass {kubeconfig}. Set other environment variables with --env.'
-const crdAdvice = 'Pass the CustomResourceDefinitions with --crds, and make sure that they serve that version.'
-
-function exitAdvice({ log }: RecordedRun, operatorRequests: RunResult['operatorRequests']): string {
-  if (portInUse.test(log)) return 'Use {port} for each port that it listens on, or stop the program that has the port.'
-  if (/no matches for kind|could not find the requested resource|failed to get restmapping|404/i.test(log)) return crdAdvice
-  if (/leader election namespace|in-cluster/i.test(log)) return `${connectAdvice} If it uses leader election, set the namespace for it.`
-  return (
-    deniedAdvice(operatorRequests) ??
-    (operatorRequests.length === 0 ? connectAdvice : 'Check its output. If it needs environment variables, set them with --env.')
-  )
-}
-
-function deniedAdvice(operatorRequests: RunResult['operatorRequests']): string | undefined {
-  const denied = operatorRequests.find(entry => entry.denied !== undefined)?.denied
-  return denied && `The operator is not allowed to ${denied.verb} ${denied.resource}. Grant that in the --rbac files, or omit --rbac.`
-}
-
-function neverSettlesAdvice({ steps }: RecordedRun): string {
-  const write = steps.at(-1)?.requests.findLast(({ changed }) => changed)
-  if (write === undefined) return detectOverload() ?? 'The operator writes nothing, but it keeps a CPU busy.'
-  return `It keeps changing ${write.resource} ${write.name}. Fix the loop, or pass the field to --ignore if this is intended.`
 }

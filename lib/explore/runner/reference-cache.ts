@@ -15,6 +15,7 @@ import type { RecordedRun } from '../analysis/index.js'
 export interface CachedReference {
   readonly runs: readonly RecordedRun[]
   readonly quietMs: number
+  readonly idleMs?: number | undefined
   readonly fixedPorts: readonly number[]
   readonly inCluster: boolean
 }

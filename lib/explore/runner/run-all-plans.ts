@@ -47,6 +47,8 @@ export interface SelectedPlans {
 }
 
 const shortTimeoutMsMin = 4_000
+/** The default for `--patience` if waiting takes no real time. It outlasts an operator's own wait of two minutes for its pods. */
+const skippedPatienceMs = 125_000
 /** Extra waiting time that allows for jitter in the operator's timers. */
 export const timerMarginMs = 2_000
 /** The number of runs that `--plan none` makes. */
@@ -55,6 +57,7 @@ const faultFreeRuns = 8
 export class Search implements TrialRunner {
   readonly trials: AnomalyConfirmer
   readonly firstOmitted: string | undefined
+  readonly idleMs: number | undefined
   readonly excused = new Set<string>()
   /** The runs that confirm the reference's own defects. */
   readonly #patientRuns: RecordedRun[] = []
@@ -88,9 +91,13 @@ export class Search implements TrialRunner {
     this.#context = context
     this.#learned = learned
     this.firstOmitted = learned.firstOmitted
+    this.idleMs = learned.idleMs
     this.#results = new Map([...plans.updates, ...plans.faults].map(plan => [plan, { plan, outcome: 'not-played', ms: 0 }]))
     this.#signal = AbortSignal.any([context.signal, this.#abortController.signal])
-    this.shortTimeoutMs = Math.min(context.patienceMs, Math.max(shortTimeoutMsMin, learned.quietMs))
+    // A plan's step ends as soon as its state is right, so the operator's last pause may add to the first one of the next step.
+    const { followsClock, schedule } = learned.reference.runs[0] ?? {}
+    const pauses = followsClock && schedule === undefined && learned.quietMs > shortTimeoutMsMin ? 2 : 1
+    this.shortTimeoutMs = Math.min(context.patienceMs, Math.max(shortTimeoutMsMin, pauses * learned.quietMs))
     this.trials = new AnomalyConfirmer(learned, context.options.ignore ?? [], this)
     this.#updates = new UpdateTrials(this, context.options.steps)
   }
@@ -142,7 +149,8 @@ export class Search implements TrialRunner {
   }
 
   confirmTimeoutFor(run: RecordedRun): number {
-    const { patienceMs, deadlineMs } = this.#context
+    const { options, deadlineMs } = this.#context
+    const patienceMs = run.followsClock ? (options.patienceMs ?? skippedPatienceMs) : this.#context.patienceMs
     const leftMs = deadlineMs - performance.now() - run.ms - timerMarginMs
     const allowedMs = recoveryTimeoutFor(run, {
       patienceMs,

@@ -7,14 +7,7 @@ import { setMaxListeners } from 'node:events'
 import { availableParallelism, freemem } from 'node:os'
 import { busyDetectionWarning, isProgramBusy } from '../../runtime/platform/index.js'
 import { canIsolate } from '../../testing/index.js'
-import {
-  clockTimeoutNotices,
-  describeFacts,
-  describeFailedCalls,
-  describeUnreadySample,
-  type Schedule,
-  tickLeadMs
-} from '../analysis/index.js'
+import { clockTimeoutNotices, describeFacts, describeFailedCalls, describeUnreadySample, tickLeadMs } from '../analysis/index.js'
 import { cacheReference, searchWithCachedReference } from './cached-reference-search.js'
 import { ClusterPool } from './cluster-pool.js'
 import { type LateWrite, type LearnedReference, learnFromRuns, probeOperator } from './learn-from-fault-free-runs.js'
@@ -23,7 +16,7 @@ import { detectOverload } from './machine-overload-detection.js'
 import type { Exploration, SearchOptions } from './options-progress-and-result.js'
 import { selectPlans } from './plan-selection.js'
 import { Search, type SearchContext, timerMarginMs } from './run-all-plans.js'
-import { detectSchedule, scheduleWaitMs } from './schedule-detection.js'
+import { watchIdleOperator } from './schedule-detection.js'
 import { buildFieldPlans, type FieldPlans } from './updates/field-plans.js'
 
 /** The default is just over a minute because kopf, the Python operator framework, retries a failed handler after 60 s. */
@@ -69,7 +62,7 @@ export async function runExploration(input: SearchOptions): Promise<Exploration>
   const findings = options.isListOnly ? [] : (search?.findings ?? [])
   const runs = [...(search?.trials.reference.inputRuns ?? []), ...findings.map(({ run }) => run)]
   const { rights } = pool
-  const facts = search === undefined ? [] : describeFacts(search.trials.reference, scheduleWaitMs.skipped)
+  const facts = search === undefined ? [] : describeFacts(search.trials.reference, search.idleMs)
   const plans = search?.planResults(findings) ?? []
   return {
     ended,
@@ -116,13 +109,17 @@ class Explorer {
     let untilMs = performance.now() + learningBudgetMs(options)
     const { fixedPorts, silenceMs, run } = await probeOperator(pool, options, patienceMs, signal)
     if (fixedPorts.length > 0) pool.runSerially(`The operator listens on port ${fixedPorts.join(' and ')}`)
-    let quietMs = Math.max(Math.min(firstQuietMs, patienceMs), silenceMs > timerMarginMs ? silenceMs + timerMarginMs : 0)
-    const [firstStep, probedMs] = [run.steps.at(-1)?.name, performance.now()]
-    let schedule = run.followsClock && (await this.#detectSchedule([firstStep, options.steps.at(-1)?.name], quietMs, 'skipped'))
+    const quietAfter = (ms: number): number => Math.max(Math.min(firstQuietMs, patienceMs), ms > timerMarginMs ? ms + timerMarginMs : 0)
+    const [steps, probedMs] = [[run.steps.at(-1)?.name, options.steps.at(-1)?.name], performance.now()]
+    const watch = { quietMs: quietAfter(silenceMs), time: 'skipped', untilMs: probedMs + learningBudgetMs(options) / 3 } as const
+    const idle = run.followsClock && (await watchIdleOperator(this.#context, steps, watch))
+    const pauseMs = idle !== undefined && idle.silenceMs < patienceMs ? idle.silenceMs : 0
+    let [schedule, quietMs] = [idle?.schedule, quietAfter(Math.max(silenceMs, pauseMs))]
     untilMs += performance.now() - probedMs
     for (let count = 1; ; count++) {
       if (schedule !== undefined) quietMs = Math.max(schedule.delayMs + tickLeadMs + timerMarginMs, quietMs)
-      const [learned] = await Promise.all([learnFromRuns(pool, options, quietMs, signal, untilMs, schedule), this.#planFields()])
+      const [result] = await Promise.all([learnFromRuns(pool, options, quietMs, signal, untilMs, schedule), this.#planFields()])
+      const learned = { ...result, idleMs: idle?.idleMs }
       // The cache only knows from the ports that runs cannot overlap.
       if ('reference' in learned && (!pool.isSerial || fixedPorts.length > 0)) cacheReference(this.#context, learned, fixedPorts)
       const lateWrite = 'reference' in learned ? await this.#search(learned, pool.isSerial, count < learningRoundsMax) : learned
@@ -130,21 +127,11 @@ class Explorer {
       this.search = undefined
       const why = `the operator wrote ${Math.round(lateWrite.silenceMs / 1_000)} s after step ${lateWrite.step} seemed to be over`
       options.onProgress?.({ type: 'learning', runs: 0, why })
-      const found =
-        count === 1 && !run.followsClock && lateWrite.hasCreated ? await this.#detectSchedule([lateWrite.step], quietMs, 'real') : undefined
+      const mayTick = count === 1 && !run.followsClock && lateWrite.hasCreated
+      const found = mayTick ? (await watchIdleOperator(this.#context, [lateWrite.step], { quietMs, time: 'real' })).schedule : undefined
       if (found === undefined) quietMs = Math.max(quietMs, lateWrite.silenceMs) + timerMarginMs
       else [schedule, untilMs] = [found, performance.now() + learningBudgetMs(options) + 2 * found.periodMs]
     }
-  }
-
-  async #detectSchedule(
-    names: readonly (string | undefined)[],
-    quietMs: number,
-    time: keyof typeof scheduleWaitMs
-  ): Promise<Schedule | undefined> {
-    const { pool, options, signal } = this.#context
-    const routes = options.steps.flatMap(({ name }, index) => (names.includes(name) ? [options.steps.slice(0, index + 1)] : []))
-    return (await Promise.all(routes.map(steps => detectSchedule(pool, steps, { quietMs, time }, signal)))).find(Boolean)
   }
 
   async #planFields(): Promise<void> {
@@ -162,7 +149,7 @@ class Explorer {
     await this.#planFields()
     if (learned.firstOmitted !== undefined)
       context.notice(`Learning used up its share of --for, so the steps from ${learned.firstOmitted} on are not tested. Increase --for.`)
-    for (const text of describeFacts(learned.reference, scheduleWaitMs.skipped)) options.onProgress?.({ type: 'notice', text })
+    for (const text of describeFacts(learned.reference, learned.idleMs)) options.onProgress?.({ type: 'notice', text })
     const { updates, faults } = selectPlans(learned.reference, options, this.fields?.plans)
     const plans = { updates, faults: faults.filter(({ kind }) => kind !== 'leader' || !isSerial) }
     options.onProgress?.({ type: 'planned', plans: updates.length + plans.faults.length, reference: learned.reference })

@@ -1,13 +1,15 @@
 // Decides how long a run waits. A step passes as soon as the cluster is idle and matches the reference, so only a difference costs time.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { hasScheduledObjects, msUntilLead } from '../analysis/index.js'
+import { describeFlapping, hasScheduledObjects, msUntilLead } from '../analysis/index.js'
 import { type IdleWaitOptions, type RunState, waitUntilQuiet } from './idle-detection.js'
 import type { OperatorSupervisor } from './operator-supervisor.js'
+import type { SearchOptions } from './options-progress-and-result.js'
 import { hasActed, type RunSpec } from './run-recorder.js'
 
 interface ActiveRun extends RunState {
   readonly spec: RunSpec
+  readonly environment: { readonly options: SearchOptions }
   readonly operator: OperatorSupervisor
 }
 
@@ -108,8 +110,14 @@ export async function waitForLateWrites(run: ActiveRun, lateWaitMs: number): Pro
 
 async function waitAndRecord(run: ActiveRun, patienceMs: number, isOver: IdleWaitOptions['isOver']): Promise<readonly number[]> {
   const { referenceStep, openPhase } = run.record
+  const from = run.recorder.position
   const { isAtRest, idleGaps } = await waitUntilQuiet(run, {
     isOver,
+    // The user may have chosen to ignore such a condition.
+    shouldAbort: () =>
+      run.spec.reference === undefined &&
+      !run.environment.options.ignore?.length &&
+      describeFlapping(run.recorder.since(from)) !== undefined,
     referenceStep,
     limitMs: stepMsMax + 2 * patienceMs + (referenceStep?.ms ?? 0)
   })

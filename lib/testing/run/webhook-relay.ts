@@ -22,6 +22,7 @@ export interface WebhookBackend {
 export const webhookPortDefault = 9443
 /** Where controller-runtime looks for certificates, below TMPDIR. */
 export const webhookFolder = 'k8s-webhook-server'
+export const unservedWebhookNote = 'a webhook call is waiting, but no port of this program serves the certificate in {dir}'
 const retryMs = 50
 const handshakeTimeoutMs = 2_000
 const warnAfterMs = 5_000 // We warn before the default webhook timeout of 10 s expires.
@@ -69,7 +70,7 @@ export class WebhookRelay {
       }
       if (hasWarned || waitedMs < warnAfterMs) continue
       hasWarned = true
-      for (const backend of running) backend.note('a webhook call is waiting, but no port of this program serves the certificate in {dir}')
+      for (const backend of running) backend.note(unservedWebhookNote)
     }
   }
 

@@ -17,7 +17,7 @@ export const userObjectsIn = ({ normalized, step }: StepSample): ApiObject[] =>
   step.objects.filter(object => isUserObject(normalized, object))
 
 /** Returns the texts in the statuses of the user's objects that report a problem. */
-function statusErrorsIn(sample: StepSample): string[] {
+export function statusErrorsIn(sample: StepSample): string[] {
   const texts = (value: unknown): string[] => {
     if (typeof value === 'string') return [value]
     if (Array.isArray(value)) return value.flatMap(texts)
