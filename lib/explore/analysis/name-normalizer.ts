@@ -3,7 +3,7 @@
 // A uid or address becomes its object's key, marked if that object no longer exists. So a stale owner or address is still detected.
 
 import { type ApiObject, isMap, nameAlphabet } from '../../kubernetes/object/index.js'
-import { decodeBase64, decodeUtf8, getOwn } from '../../runtime/std/index.js'
+import { decodeBase64, decodeUtf8, getOwn, memoizeByObject } from '../../runtime/std/index.js'
 import { alphanumericWords, matchWildcards } from './wildcard-patterns.js'
 
 /** Patterns for the random names that an operator generates itself. Each has the form `Kind name`. */
@@ -121,14 +121,17 @@ export class NameNormalizer {
     for (const address of objectAddresses)
       if (address) this.#uidsByAddress.set(address, (this.#uidsByAddress.get(address) ?? new Set<string>()).add(uid))
     if (status?.hostIP) this.#hostAddresses.add(status.hostIP)
-    if (object.kind === 'Secret' && isMap(data)) for (const value of Object.values(data)) this.#addSecret(String(value))
-  }
-
-  #addSecret(encoded: string): void {
-    const value = decodeUtf8(decodeBase64(encoded)).trim()
-    if (value.length >= secretLengthMin) for (const form of [value, JSON.stringify(value).slice(1, -1), encoded]) this.#secrets.add(form)
+    if (object.kind === 'Secret' && isMap(data)) for (const form of secretFormsOf(data)) this.#secrets.add(form)
   }
 }
+
+/** A run is normalized again whenever it has grown, and Secrets can hold whole files. */
+const secretFormsOf = memoizeByObject((data: object): string[] =>
+  Object.values(data).flatMap(encoded => {
+    const value = decodeUtf8(decodeBase64(String(encoded))).trim()
+    return value.length < secretLengthMin ? [] : [value, JSON.stringify(value).slice(1, -1), String(encoded)]
+  })
+)
 
 interface ObjectWithAddresses extends ApiObject {
   readonly spec?: { readonly clusterIPs?: readonly string[] }

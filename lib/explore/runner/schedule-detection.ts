@@ -1,5 +1,6 @@
 // Lets time pass after a step without a fault, to see what the operator creates with time alone.
 
+import { memoizeByObject } from '../../runtime/std/index.js'
 import { findSchedule, type RecordedRun, type Schedule, usualTimerMsMax } from '../analysis/index.js'
 import type { ClusterPool } from './cluster-pool.js'
 import type { WorkloadStep } from './options-progress-and-result.js'
@@ -44,11 +45,12 @@ export async function watchIdleOperator(
 
 async function watchAfter(pool: ClusterPool, steps: readonly WorkloadStep[], watch: IdleWatch, signal: AbortSignal): Promise<IdleBehavior> {
   const { quietMs, time, untilMs = Number.POSITIVE_INFINITY } = watch
+  const hasSchedule = memoizeByObject((run: RecordedRun) => findSchedule(run, ticksNeeded[time]) !== undefined)
   let idleSinceMs = Number.POSITIVE_INFINITY
   const isDone = (run: RecordedRun, idleMs: number): boolean => {
     if (idleMs < quietMs) idleSinceMs = performance.now()
     const isTooSlow = time === 'skipped' && performance.now() - idleSinceMs > skippingMsMax
-    return idleMs >= quietMs && (run.steps.length <= steps.length || isTooSlow || findSchedule(run, ticksNeeded[time]) !== undefined)
+    return idleMs >= quietMs && (run.steps.length <= steps.length || isTooSlow || hasSchedule(run))
   }
   const route = { steps, own: ['start', ...steps.map(({ name }) => name)], isDone }
   const { run } = await pool.run(

@@ -12,7 +12,13 @@ export const encodeBase64Url = (bytes: Uint8Array | string): string =>
   encodeBase64(bytes).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
 
 /** Throws if the text is not valid Base64. Padding is optional, and whitespace is ignored. */
-export const decodeBase64 = (text: string): Uint8Array => Uint8Array.from(atob(text), character => character.charCodeAt(0))
+export function decodeBase64(text: string): Uint8Array {
+  const binary = atob(text)
+  // `Uint8Array.from` with a callback is many times slower.
+  const bytes = new Uint8Array(binary.length)
+  for (let index = 0; index < bytes.length; index++) bytes[index] = binary.charCodeAt(index)
+  return bytes
+}
 
 export const decodeBase64Url = (text: string): Uint8Array => decodeBase64(text.replaceAll('-', '+').replaceAll('_', '/'))
 
