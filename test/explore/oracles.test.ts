@@ -42,6 +42,11 @@ const benignCases: Record<string, OracleCase> = {
       s.operator.put('ConfigMap web', { metadata: s.ownedBy('Widget web'), data: { at: `made ${s.time()}`, resourceVersion: s.number } }),
     expectedKeys: []
   },
+  'two members that swap their places in the status are a note': {
+    play: (s, hasFault) =>
+      s.operator.put('Widget web', { status: { nodes: hasFault ? { 1: 'waiting', 2: 'joining' } : { 1: 'joining', 2: 'waiting' } } }),
+    expectedKeys: ['(differs:widget:default/web:status.nodes.1)']
+  },
   'a Unix timestamp is ignored even if all reference runs share it': {
     play: (s, hasFault) =>
       s.operator.put(`ConfigMap backup-${hasFault ? 1800000777 : 1800000000}`, { data: { at: hasFault ? '1800000777' : '1800000000' } }),

@@ -90,7 +90,11 @@ export const define = (command: Command): void =>
     .option('--fields', 'instead of injecting faults, set, change and remove each field that the CRD’s schema describes')
     .option('--resize', 'add steps that expand the volumes of your custom objects, and scale them up and down')
     .option('--list', 'observe the operator and print the plan ids without running the plans')
-    .option('--patience <duration>', 'how long an idle operator has to fix a difference; default: 65s', durationParser(3_600_000, 500))
+    .option(
+      '--patience <duration>',
+      'how long an idle operator has to fix a difference; default: 65s, or 125s with the clock',
+      durationParser(3_600_000, 500)
+    )
     .option('--no-cache', 'neither use nor keep a reference in ~/.cache/kabuki/explore')
     .option(
       '--rest <duration>',

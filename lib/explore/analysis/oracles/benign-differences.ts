@@ -1,5 +1,6 @@
 // Recognizes differences that are not bugs, and drops them or turns them into notes. Recovering from a fault may leave harmless traces.
 
+import { memoizeByObject } from '../../../runtime/std/index.js'
 import { isExtra, isMissing } from '../differences-from-reference.js'
 import { timePlaceholder } from '../name-normalizer.js'
 import { isProgressField } from '../normalized-state.js'
@@ -46,12 +47,20 @@ export function noteReasonOf(context: StepContext, difference: StateDifference):
     return 'The status reports on a Job that someone else deleted or edited.'
   if (context.fault === 'overlap' && isInformationalStatus && Number(actual) < Number(expected))
     return 'The next step saved some work, and the status counts that work.'
+  if (isSwapInStatus(context.differences)) return 'Numbered members have only swapped their places in the status.'
   if (isClaimOfTransientPod(context, difference))
     return 'The operator briefly acted on stale state, and a StatefulSet keeps the claims of its pods.'
   return isExplainedByUnseenStep(context, difference, isInformationalStatus)
     ? 'The operator missed a step, and the result is the same as in a run without that step.'
     : undefined
 }
+
+/** An operator that serves one member at a time may begin with any of them. */
+const isSwapInStatus = memoizeByObject((differences: readonly StateDifference[]): boolean => {
+  const valuesOf = (side: 'expected' | 'actual'): string =>
+    JSON.stringify(differences.map(item => [item.key, item.path?.replace(/\b\d+\b/g, 'N'), item[side]]).sort())
+  return differences.every(({ path }) => path?.startsWith('.status.') && !path.includes('#')) && valuesOf('expected') === valuesOf('actual')
+})
 
 function isExplainedByUnseenStep(context: StepContext, { key, path, actual }: StateDifference, isInformationalStatus: boolean): boolean {
   const { controlState, unseenStep, normalized } = context
