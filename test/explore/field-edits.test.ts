@@ -3,6 +3,7 @@
 import t from 'tap'
 import {
   applyFieldEdit,
+  combineFieldEdits,
   findRemovablePaths,
   formatFieldPath,
   generateFieldEdits,
@@ -140,5 +141,27 @@ t.test('a claim that the sample lacks is valid, and its resources are storage', 
   t.strictSame(
     applyFieldEdit(sampleOf({}), rootOf(object({ claim })), ['spec', 'claim', 'spec', 'storageClassName'], 'fast'),
     sampleOf({ claim: { metadata: { name: 'data' }, spec: expected } })
+  )
+})
+
+t.test('the settings of a large schema are combined by group, apart from those that need other fields', async t => {
+  const pod = { resources, nodeSelector: textMap, imagePullPolicy: string }
+  const properties = {
+    ...{ ...pod, image: string, labels: textMap, podLabels: textMap, metadata: object({ labels: textMap }) },
+    ...{ proxy: object(pod), backup: object({ ...pod, url: string }, 'url'), exporter: object({ ...pod, enabled: boolean }) }
+  }
+  const combine = more => {
+    const root = rootOf(object({ ...properties, ...more }))
+    return combineFieldEdits(sampleOf({}), root, generateFieldEdits(sampleOf({}), root))
+  }
+  t.strictSame(combine({}), [])
+  const edits = combine(Object.fromEntries(Array.from({ length: 100 }, (_, index) => [`flag${index}`, boolean])))
+  t.strictSame(
+    edits.map(({ how, path, values }) => `${how} ${path} ${Object.keys(values[0])}`),
+    [
+      'all-settings spec resources,nodeSelector,imagePullPolicy',
+      'all-labels spec labels,podLabels,metadata',
+      'all-settings spec,proxy resources,nodeSelector,imagePullPolicy'
+    ]
   )
 })

@@ -23,6 +23,7 @@ export {
   stateFingerprint
 } from './fault-free-reference.js'
 export type { DriftTarget, Plan, PlanKind, RequestSelector } from './fault-plan.js'
+export { combineFieldEdits } from './fields/combine-field-edits.js'
 export { applyFieldEdit, editsMax, type FieldEdit, generateFieldEdits } from './fields/generate-field-edits.js'
 export { emptyObjectName, secondStorageClass } from './fields/known-values.js'
 export { findRemovablePaths, removePaths, splitByField, type VersionPair } from './fields/minimize-object-pair.js'

@@ -3,13 +3,23 @@
 
 import { type ApiObject, deepEqual, isMap } from '../../../kubernetes/object/index.js'
 import { minimalValueOf, scalarCandidates } from './candidate-values.js'
-import { isClaimSpecSchema, isContainerSchema, isKubernetesSetting, knownValuesOf, propertiesToEdit } from './known-values.js'
+import {
+  isClaimSpecSchema,
+  isContainerSchema,
+  isKubernetesSetting,
+  knownValuesOf,
+  propertiesToEdit,
+  type SettingGroup,
+  settingGroupOf
+} from './known-values.js'
 import { childOf, childSchemaOf, entrySchemaOf, type FieldPath, type FieldSchema, withValue } from './schema.js'
+
+type SingleEdit = 'set' | 'change' | 'remove' | 'empty' | 'zero' | 'break'
 
 export interface FieldEdit {
   readonly path: FieldPath
   /** `change` goes from one generated value to another if the sample lacks the field. `break` uses a value with which no pod can run. */
-  readonly how: 'set' | 'change' | 'remove' | 'empty' | 'zero' | 'break'
+  readonly how: SingleEdit | `all-${SettingGroup}`
   /** The values to choose from, best first. Undefined removes the field. */
   readonly values: readonly unknown[]
   /** If set, the field starts with one of `values` instead of the sample's value, and changes to another. */
@@ -20,6 +30,10 @@ export interface FieldEdit {
   readonly isKubernetesSetting?: true
   /** An `enabled` field that both versions turn on, because the edited field probably depends on it. */
   readonly switchPath?: FieldPath | undefined
+  /** The edits of one group can be combined. */
+  readonly group?: SettingGroup
+  /** The fields of a combined edit. */
+  readonly members?: readonly FieldPath[]
   readonly rank: number
 }
 
@@ -40,7 +54,7 @@ interface Field {
 export const editsMax = 2_000
 const depthMax = 12
 const nonSpecFields = ['apiVersion', 'kind', 'metadata', 'status']
-const rankPenalties: Readonly<Record<FieldEdit['how'], number>> = { set: 0, break: 0, change: 0, remove: 0, empty: 1, zero: 3 }
+const rankPenalties: Readonly<Record<SingleEdit, number>> = { set: 0, break: 0, change: 0, remove: 0, empty: 1, zero: 3 }
 
 export function generateFieldEdits(sample: ApiObject, schema: FieldSchema): FieldEdit[] {
   const root = { path: [], schema, value: sample, isRequired: true, absentParents: 0 }
@@ -93,7 +107,7 @@ function editsWithin(field: Field): FieldEdit[] {
   const rank = rankOf(field, known !== undefined)
   const isSetting = isKubernetesSetting(path) && (isSwitch(nameOf(path), schema) || (known !== undefined && switchPath === undefined))
   const isSwitchedOff = switchPath !== undefined && !deepEqual(switchPath, path)
-  const edit = (how: FieldEdit['how'], values: readonly unknown[], overrides?: Partial<FieldEdit>): FieldEdit => ({
+  const edit = (how: SingleEdit, values: readonly unknown[], overrides?: Partial<FieldEdit>): FieldEdit => ({
     ...{ path, how, values, rank: rank + rankPenalties[how] + (isSwitchedOff ? 2 : 0) },
     ...(isSetting && { isKubernetesSetting: true }),
     ...overrides
@@ -102,9 +116,10 @@ function editsWithin(field: Field): FieldEdit[] {
   const values = [...new Set(known?.working ?? candidateValuesOf(field))].filter(candidate => !deepEqual(candidate, current))
   if (childEdits.length + values.length === 0) return []
   const guess = known === undefined && isText(schema) ? { isGuess: true as const } : {}
+  const group = known !== undefined && !isSwitchedOff && settingGroupOf(nameOf(path), values[0])
   const mayBeZero = schema.type === 'integer' && schema.enum === undefined && (schema.minimum ?? 0) <= 0 && current !== 0
   return [
-    values.length > 0 && edit(value === undefined ? 'set' : 'change', values, guess),
+    values.length > 0 && edit(value === undefined ? 'set' : 'change', values, group ? { group } : guess),
     // Each value of an enum selects other code.
     ...(schema.enum === undefined ? [] : values.slice(1)).map(other =>
       edit(value === undefined ? 'set' : 'change', [other], { rank: rank + 1 })

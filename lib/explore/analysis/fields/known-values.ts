@@ -159,3 +159,12 @@ const settingPattern =
   /(resources|tolerations|affinity|nodeSelector|securityContext|SpreadConstraints|ClassName|(pdb|DisruptionBudget|ingress|networkPolicy)\.enabled?)$/i
 
 export const isKubernetesSetting = (path: FieldPath): boolean => settingPattern.test(path.join('.'))
+
+export type SettingGroup = 'labels' | 'annotations' | 'settings'
+
+/** Returns the group in which a known value can be set together with others. Versions and storage often cannot be changed at all. */
+export function settingGroupOf(name: string, value: unknown): SettingGroup | undefined {
+  if (typeof value === 'string') return /pullPolicy$|^priorityClassName$/i.test(name) ? 'settings' : undefined
+  if (JSON.stringify(value).includes('"storage"')) return undefined
+  return /labels$/i.test(name) ? 'labels' : /annotations$/i.test(name) ? 'annotations' : 'settings'
+}

@@ -73,9 +73,10 @@ function findingOf(sightings: readonly Sighting[], updatedKeys: ReadonlySet<stri
   const { observation, symptom: lead } = sightings.find(item => item.observation.status === 'finding') ?? (sightings[0] as Sighting)
   const { change, verdict, status, manifests } = observation
   const distinct = (select: (sighting: Sighting) => string | readonly string[]): string[] => [...new Set(sightings.flatMap(select))]
-  const lines = distinct(item => (item.observation === observation ? item.symptom.line : []))
+  const own = sightings.filter(item => item.observation === observation)
+  const lines = [...new Set(own.map(({ symptom }) => symptom.line))]
   // Each further field gets one line, so that merging hides nothing that needs a fix.
-  const fields = new Set(verdict.symptoms.map(({ fieldCause }) => fieldCause))
+  const fields = new Set(own.slice(0, linesMax - 1).map(({ symptom }) => symptom.fieldCause))
   const otherLines = distinct(({ symptom: { fieldCause, line } }) =>
     fieldCause && !fields.has(fieldCause) && fields.add(fieldCause) ? line : []
   )
@@ -83,7 +84,10 @@ function findingOf(sightings: readonly Sighting[], updatedKeys: ReadonlySet<stri
   return {
     ...{ id: lead.id, ids: distinct(({ symptom }) => symptom.id), formerIds: distinct(({ symptom }) => symptom.formerIds ?? []) },
     ...{ verdict: status, oracle: lead.oracle, title: lead.title, step: verdict.step, run: verdict.run, change },
-    lines: [...shorten(lines, linesMax), ...shorten(otherLines, otherFieldsMax)],
+    lines: shorten(
+      [...new Set([...lines.slice(0, linesMax - 1), ...otherLines, ...lines])],
+      linesMax + Math.min(otherLines.length, otherFieldsMax)
+    ),
     ...(lead.harm !== undefined && { harm: lead.harm }),
     ...(manifests !== undefined && { manifests }),
     ...{ withFault: { times: 0, of: 0 }, withoutFault: { times, of: times } },

@@ -4,10 +4,11 @@
 // and the webhooks accept it, or if it causes a server error, as a crashing webhook does.
 
 import { type ApiObject, deepEqual } from '../../../kubernetes/object/index.js'
-import { matchesGlob, truncateToWidth } from '../../../runtime/std/index.js'
+import { firstNames, matchesGlob, truncateToWidth } from '../../../runtime/std/index.js'
 import { ApiError, type Client, type KubernetesObject } from '../../../testing/index.js'
 import {
   applyFieldEdit,
+  combineFieldEdits,
   editsMax,
   type FieldEdit,
   type FieldSchema,
@@ -44,6 +45,7 @@ interface Candidate {
 
 const probeIdleMs = 500
 const dryRunsAtOnce = 4
+const membersListedMax = 3
 const valueLengthMax = 100
 const pauseFieldPattern = /paus|suspend|hibernat|managed|reconcil/i
 
@@ -63,10 +65,10 @@ export async function buildFieldPlans(pool: ClusterPool, options: SearchOptions,
   throw new ExploreError('step-refused', message, '--fields starts from that version. Pass only the first step.', run.log)
 }
 
-async function screenCandidates(client: Client, { steps, plans: patterns = [] }: SearchOptions): Promise<FieldPlans> {
+async function screenCandidates(client: Client, { steps, forMs, plans: patterns = [] }: SearchOptions): Promise<FieldPlans> {
   const all = candidatesOf(await findSamples(client, steps))
   const chosen = all.filter(({ id }) => patterns.some(pattern => matchesGlob(pattern, id)))
-  const candidates = chosen.length > 0 ? chosen : all
+  const candidates = chosen.length > 0 ? chosen : all.filter(({ edit }) => edit.members === undefined || forMs !== undefined)
   const accepted = new Map<Candidate, readonly unknown[]>()
   const rejections: string[] = []
   const queue = candidates.values()
@@ -80,7 +82,10 @@ async function screenCandidates(client: Client, { steps, plans: patterns = [] }:
     throw new ExploreError('no-fields', message, 'Write the updates as steps, and omit --fields. Steps can change several fields at once.')
   }
   const tried = new Set(plans.map(({ field }) => field))
-  return { plans, rejected: [...new Set(candidates.map(({ field }) => field))].filter(field => !tried.has(field)) }
+  return {
+    plans,
+    rejected: [...new Set(candidates.flatMap(({ field, edit }) => (edit.members ? [] : field)))].filter(field => !tried.has(field))
+  }
 }
 
 const specOf = ({ metadata: _, status: __, ...rest }: KubernetesObject): object => rest
@@ -101,10 +106,15 @@ async function findSamples(client: Client, steps: readonly WorkloadStep[]): Prom
   throw new ExploreError('no-fields', 'no step applies a custom object', '--fields needs a sample of a kind that a CRD defines.')
 }
 
+function editsOf({ object, schema }: SampleObject): FieldEdit[] {
+  const edits = generateFieldEdits(object, schema)
+  return [...combineFieldEdits(object, schema, edits), ...edits]
+}
+
 function candidatesOf(samples: readonly SampleObject[]): Candidate[] {
   const uses = new Map<string, number>()
   const candidates = samples.flatMap(sampleObject =>
-    generateFieldEdits(sampleObject.object, sampleObject.schema).map((edit): Candidate => {
+    editsOf(sampleObject).map((edit): Candidate => {
       const { kind, metadata } = sampleObject.object
       const id = ['field', metadata.name ?? '', edit.path.join('.'), edit.how].map(segment => segment.replaceAll(/[^\w.-]/g, '_')).join(':')
       const use = (uses.get(id) ?? 0) + 1
@@ -156,15 +166,22 @@ function planOf(steps: readonly WorkloadStep[], { id, field, sampleObject, edit 
   const versions = () => [edit.isBetweenValues ? withValue(values[0]) : object, withValue(values.at(-1))] as const
   const flags = { isGuess: edit.isGuess === true, isPausing: pauseFieldPattern.test(String(edit.path.at(-1))) }
   const routesFor = (pair: ReturnType<typeof versions>) => routesBetween(steps, pair, flags)
-  const [first, last] = [values[0], values.at(-1)].map(value => truncateToWidth(JSON.stringify(value) ?? '', valueLengthMax))
-  const change = edit.how === 'remove' ? 'is removed' : edit.isBetweenValues ? `changes from ${first} to ${last}` : `is set to ${last}`
+  const isCombined = edit.members !== undefined
   return {
-    ...{ id, field, isNeutral: edit.how === 'empty' || edit.how === 'remove', step: steps.at(-1)?.name ?? '' },
-    text: `${formatFieldPath(edit.path)} of ${object.kind} ${object.metadata.name} ${change}${edit.switchPath ? ` while ${formatFieldPath(edit.switchPath)} is true` : ''}`,
-    mayNotWork: flags.isGuess || edit.how === 'break',
+    ...{ id, field, isCombined, isNeutral: isCombined || edit.how === 'empty' || edit.how === 'remove', step: steps.at(-1)?.name ?? '' },
+    text: describeEdit(object, edit, values),
+    mayNotWork: flags.isGuess || isCombined || edit.how === 'break',
     mustHaveEffect: edit.isKubernetesSetting === true,
     startsFromSample: !edit.isBetweenValues,
     routes: () => routesFor(versions()),
     sample: { versions, schema, routesFor }
   }
+}
+
+function describeEdit({ kind, metadata }: ApiObject, edit: FieldEdit, values: readonly unknown[]): string {
+  const owner = `of ${kind} ${metadata.name}`
+  if (edit.members !== undefined) return `${firstNames(edit.members.map(formatFieldPath), membersListedMax)} ${owner} are set together`
+  const [first, last] = [values[0], values.at(-1)].map(value => truncateToWidth(JSON.stringify(value) ?? '', valueLengthMax))
+  const change = edit.how === 'remove' ? 'is removed' : edit.isBetweenValues ? `changes from ${first} to ${last}` : `is set to ${last}`
+  return `${formatFieldPath(edit.path)} ${owner} ${change}${edit.switchPath ? ` while ${formatFieldPath(edit.switchPath)} is true` : ''}`
 }

@@ -13,6 +13,8 @@ export interface UpdatePlan extends Partial<FieldPlanInfo> {
   readonly step: string
   /** True for a field plan whose update begins with the user's own objects. */
   readonly startsFromSample?: boolean
+  /** True for a field plan that sets several fields at once. */
+  readonly isCombined?: boolean
   routes(): UpdateRoutes
   /** Set if the update changes one custom object. */
   readonly sample?: UpdateSample

@@ -126,7 +126,12 @@ export class UpdateTrials {
     for (const difference of verdict.excused ?? []) this.#runner.excused.add(difference)
     if (verdict.symptoms.length === 0) return false
     const change = { id: plan.id, text: verdict.step === undoStepName ? `${plan.text}, and then changed back` : plan.text }
-    const observation: OpenObservation = { change, verdict, status: 'unconfirmed', isOneField: plan.field !== undefined }
+    const observation: OpenObservation = {
+      change,
+      verdict,
+      status: 'unconfirmed',
+      isOneField: plan.field !== undefined && !plan.isCombined
+    }
     this.#observations.push(observation)
     const bugs = verdict.symptoms.filter(isBugSymptom)
     if (bugs.length === 0) return false
