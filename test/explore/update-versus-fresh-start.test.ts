@@ -7,6 +7,7 @@ import {
   findAnomalies,
   learnReference,
   mergeUpdateFindings,
+  previewUpdate,
   referenceErrorsOf,
   splitByField
 } from '../../lib/explore/analysis/index.js'
@@ -428,4 +429,13 @@ t.test('a fresh start fails if the operator creates a required volume source onl
     const { problem } = evaluateUpdate(reference, steps, { fresh: [created('large', b).run()], oldFresh: created('small', a).run() })
     t.equal(problem?.replace(/.* cannot start without |, which .*/g, ''), source, title)
   }
+})
+
+t.test('only an update that was applied and undone can wait for its fresh start', async t => {
+  const preview = (scenario: Scenario) =>
+    previewUpdate(reference, { ...steps, isGuess: true }, verdictFor({ a: data('1'), ...scenario }).run)
+  t.equal(preview({ update: data('2'), undo: data('1') }), 'applied')
+  t.equal(preview({}), 'ignored')
+  t.equal(preview({ update: data('2') }), 'wrong')
+  t.equal(preview({ update: data('2'), undo: status({ ...rejection, message: 'failed to parse the size' }) }), 'wrong')
 })

@@ -106,7 +106,14 @@ function compareRuns(reference: Reference, steps: UpdateSteps, runs: UpdateRuns)
 export function previewUpdate(reference: Reference, steps: UpdateSteps, run: RecordedRun): 'wrong' | 'ignored' | 'applied' {
   const [before, after, reverted] = [steps.fresh, steps.update, steps.undo].map(name => sampleOf(reference, run, name))
   if (before === undefined || after === undefined || reverted === undefined || failureIn(reference, run)) return 'wrong'
-  const backward = diffUpdate(reference, { updated: reverted, fresh: [before], previous: after, oldFresh: after, isRecovery: false })
+  const backward = diffUpdate(reference, {
+    updated: reverted,
+    fresh: [before],
+    previous: after,
+    oldFresh: after,
+    isRecovery: false,
+    undoesGuess: steps.isGuess
+  })
   if (backward.symptoms.some(isBugSymptom) || lastRejectedRequest(after) !== undefined) return 'wrong'
   return hasEffect(reference, before, after, reverted) ? 'applied' : 'ignored'
 }
