@@ -92,7 +92,7 @@ export const define = (command: Command): void =>
     .option('--list', 'observe the operator and print the plan ids without running the plans')
     .option(
       '--patience <duration>',
-      'how long an idle operator has to fix a difference; default: 65s, or 125s with the clock',
+      'how long an idle operator has to fix a difference; default: 65s, or up to 125s with the clock',
       durationParser(3_600_000, 500)
     )
     .option('--no-cache', 'neither use nor keep a reference in ~/.cache/kabuki/explore')

@@ -150,7 +150,9 @@ export class Search implements TrialRunner {
 
   confirmTimeoutFor(run: RecordedRun): number {
     const { options, deadlineMs } = this.#context
-    const patienceMs = run.followsClock ? (options.patienceMs ?? skippedPatienceMs) : this.#context.patienceMs
+    // Skipping time is slow while the operator retries its calls.
+    const isWaitingFree = run.followsClock && !run.steps.at(-1)?.failedCalls?.length
+    const patienceMs = isWaitingFree ? (options.patienceMs ?? skippedPatienceMs) : this.#context.patienceMs
     const leftMs = deadlineMs - performance.now() - run.ms - timerMarginMs
     const allowedMs = recoveryTimeoutFor(run, {
       patienceMs,

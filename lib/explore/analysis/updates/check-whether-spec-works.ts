@@ -32,7 +32,7 @@ export function statusErrorsIn(sample: StepSample): string[] {
   return userObjectsIn(sample)
     .flatMap(object => texts((object as { status?: unknown }).status))
     .filter(text => errorTextPattern.test(text))
-    .map(text => names.normalizeText(names.withoutSecrets(text), new Set()))
+    .map(text => names.normalizeText(names.withoutSecrets(text), new Set(sample.normalized.lifetimes.keys())))
 }
 
 /** Returns a problem that the status reports in `sample`, but in none of the others. */
