@@ -23,7 +23,7 @@ export const currentOperators: readonly Operator[] = [
     explore: words('--crds helm/flink-kubernetes-operator/crds'),
     // The folder must also have the standalone module's JAR and a logging backend, as the operator's image does.
     program: 'bin/flink-kubernetes-operator-1.15.0-shaded.jar',
-    command: words('java -cp bin/* org.apache.flink.kubernetes.operator.FlinkOperator'),
+    command: words('java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp bin/* org.apache.flink.kubernetes.operator.FlinkOperator'),
     sample: { file: 'examples/basic.yaml', needs: [serviceAccount('flink')] },
     bugs: [],
     untried: ['command']
@@ -31,7 +31,7 @@ export const currentOperators: readonly Operator[] = [
   {
     name: 'grafana',
     repository: 'grafana/grafana-operator',
-    commit: '065a718a1fe83728d08054c299de7f8577e88f79', // 5.24.0
+    commit: '4c77de5f58dd663bf779d9ddf8bda66c150654f8', // 5.23.0
     explore: [],
     bugs: [],
     untried: ['command']
@@ -69,7 +69,7 @@ export const operatorsWithBugs: readonly Operator[] = [
       {
         issue: 79,
         summary: 'After a crash between two status writes, a new node never gets its action state.',
-        pattern: /^differs:nificluster:[\s\S]*gracefulActionState/m
+        pattern: /^differs:nificluster:[\s\S]*actionState: ("",|absent)/m
       },
       {
         issue: 336,

@@ -129,12 +129,13 @@ export const tunedOperators: readonly Operator[] = [
     name: 'cass',
     repository: 'k8ssandra/cass-operator',
     commit: '973cea89cad9d407fcac0f2ed388e98fdae3bc2a',
-    explore: words('--crds config/crd/bases --nodes 3 --ignore seed-node --env WATCH_NAMESPACE=default --env ENABLE_WEBHOOKS=false'),
+    explore: words('--crds config/crd --nodes 3 --ignore seed-node --env WATCH_NAMESPACE=default --env ENABLE_WEBHOOKS=false'),
     isResizable: true,
     command: words('./bin/manager --config {config}'),
     config: {
       apiVersion: 'config.k8ssandra.io/v1beta1',
       kind: 'OperatorConfig',
+      leaderElection: { leaderElect: false },
       disableWebhooks: true,
       imageConfigFile: 'config/manager/image_config.yaml'
     },
@@ -164,7 +165,11 @@ export const tunedOperators: readonly Operator[] = [
         pattern: /^left-behind:service:.*(labels|annotations)/m
       },
       { issue: 471, summary: 'The tolerations in podTemplateSpec have no effect.', pattern: /ignores .*podTemplateSpec.*tolerations/m },
-      { issue: 705, summary: 'The operator panics if the Secret in configSecret has no annotations.', pattern: /^crash:.*ConfigSecret/m }
+      {
+        issue: 705,
+        summary: 'The operator panics if the Secret in configSecret has no annotations.',
+        pattern: /^crash:.*checkDatacenterNameAnnotation/m
+      }
     ],
     untried: ['command', 'patterns']
   },
