@@ -13,13 +13,13 @@ import {
   stepsUser
 } from '../analysis/index.js'
 import type { ClusterPool } from './cluster-pool.js'
-import { ExploreError } from './explore-error.js'
 import { StepLimit } from './learning-budget.js'
 import type { RunResult } from './operator-test-cluster.js'
 import type { SearchOptions } from './options-progress-and-result.js'
 import { hasActed, type RunSpec } from './run-recorder.js'
 import { failureOf, neverWritesError, portInUse, withFailedCalls } from './startup-errors.js'
 import { lateWritesMax } from './step-wait-durations.js'
+import { DisagreementError } from './varying-status.js'
 
 export interface LearnedReference {
   readonly reference: Reference
@@ -140,9 +140,9 @@ export async function learnFromRuns(
     const [late] = await Promise.all([findLateWrite(pool, options, suspects, quietMs, signal), runMore(count)])
     if (late !== undefined) return late
     if (count > 0) continue
-    throw new ExploreError(
-      'disagree',
-      `${runs.length} runs without faults ended in different states:\n${learned.differences.join('\n')}`,
+    throw new DisagreementError(
+      runs.length,
+      learned.differences,
       withFailedCalls(
         runs[0] as RecordedRun,
         'If these differences are expected, pass them to --ignore. Otherwise the operator has a race even without faults.'
