@@ -62,6 +62,7 @@ const table: [string, object, object, string[]][] = [
     { secretName: 'a' },
     ['change .secretName "kabuki-b"', 'remove .secretName undefined']
   ],
+  ['a volume source', { volume: object({ emptyDir: object({}), awsElasticBlockStore: object({ readOnly: boolean }) }) }, {}, []],
   ['an optional object', { tls: object({ on: boolean }) }, {}, ['set .tls.on true', 'empty .tls {}']],
   ['fields without a specific type', { any: { type: 'object' }, other: {} }, { any: { a: 1 } }, []]
 ]

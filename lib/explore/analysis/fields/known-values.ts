@@ -143,6 +143,7 @@ const embeddedTypes: readonly { readonly has: readonly string[]; readonly tried:
   { has: ['accessModes', 'volumeMode', 'dataSource'], tried: ['resources', 'storageClassName'] },
   { has: ['matchLabels', 'matchExpressions'], tried: [] },
   { has: ['configMapRef', 'secretRef', 'prefix'], tried: [] },
+  { has: ['emptyDir', 'awsElasticBlockStore'], tried: ['emptyDir'] },
   { has: ['mountPath', 'subPathExpr'], tried: [] }
 ]
 
