@@ -18,6 +18,10 @@ const failedCalls = [{ target: 'web:80', reason: 'simulated' }]
 
 t.test('the facts name unready pods and failed calls', async t => {
   const factsOf = work => describeFacts(referenceOf(work), 0).join(' ')
+  t.match(
+    factsOf(s => [s.operator.put('Pod web-0'), s.operator.remove('Pod web-0')]),
+    /pods are gone/
+  )
   t.match(factsOf(String), /no pods. No connection of the operator fails/)
   t.match(
     factsOf(s => s.operator.put('Pod web-0')),
@@ -80,4 +84,15 @@ t.test('a condition flaps only if it flips often and quickly', async t => {
   t.equal(describe(50, 100), 'The condition Ready of Widget web keeps flipping: no token')
   t.equal(describe(20, 100), undefined)
   t.equal(describe(500, 2_500), undefined)
+})
+
+t.test('the write that would restore a child is missing, although the operator made it before', async t => {
+  const create = s => s.operator.put('ConfigMap web')
+  const run = runWith(s => [create(s), s.user.remove('ConfigMap web')])
+  const plan = { kind: 'drift', step: 'create', child: { resource: 'configmaps', namespace: 'default', name: 'web', how: 'delete' } }
+  const fired = { step: 'create', revision: run.steps[1].changes.at(-2).revision }
+  const harms = findAnomalies(referenceOf(create), { ...run, plan, fired }).flatMap(({ symptoms }) =>
+    symptoms.flatMap(({ harm }) => harm?.() ?? [])
+  )
+  t.strictSame(harms, ['missing write after the fault: create configmaps default/web'])
 })

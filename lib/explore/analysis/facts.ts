@@ -20,7 +20,10 @@ function describePods({ steps }: Reference): string {
     if (unready.size > 0)
       return `Pods are not ready after step ${step.name} (${firstNames([...unready], namesMax)}), so what follows from their readiness is not tested.`
   }
-  return samples.some(({ step }) => step.objects.some(({ kind }) => kind === 'Pod')) ? 'The pods become ready.' : 'The steps start no pods.'
+  if (samples.some(({ step }) => step.objects.some(({ kind }) => kind === 'Pod'))) return 'The pods become ready.'
+  return samples.some(({ step }) => step.changes.some(({ object }) => object.kind === 'Pod'))
+    ? "The pods are gone after each step. A Job's simulated pods finish at once, so a finding may depend on that."
+    : 'The steps start no pods.'
 }
 
 function describeCalls({ inputRuns }: Reference): string[] {

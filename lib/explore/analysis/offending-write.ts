@@ -52,9 +52,15 @@ export const describeWrite = (normalized: NormalizedRun, write: HistoryEntry | u
 export function describeMissingWrite({ normalized, phase, expected }: StepContext, write: HistoryEntry | undefined): string | undefined {
   if (write === undefined) return undefined
   const [sample] = expected.samples
+  const firedAt = normalized.run.fired?.revision ?? Number.POSITIVE_INFINITY
   const text = sample.normalized.formatRequest(write)
   const countIn = (run: NormalizedRun, { requests }: RunPhase): number =>
     requests.filter(entry => entry.changed && run.formatRequest(entry) === text).length
+  // The operator must repeat its write after someone else has undone it.
+  if (normalized.run.plan?.child !== undefined && phase.changes.some(({ revision }) => revision > firedAt)) {
+    const later = phase.requests.filter(({ revision = 0 }) => revision > firedAt)
+    if (countIn(normalized, { ...phase, requests: later }) === 0) return `missing write after the fault: ${text}`
+  }
   const [made, needed] = [countIn(normalized, phase), countIn(sample.normalized, sample.step)]
   return made === 0 ? `missing write: ${text}` : made < needed ? `${text}, made only ${made} of ${needed} times` : text
 }
