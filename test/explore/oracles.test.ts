@@ -47,6 +47,11 @@ const benignCases: Record<string, OracleCase> = {
       s.operator.put('Widget web', { status: { nodes: hasFault ? { 1: 'waiting', 2: 'joining' } : { 1: 'joining', 2: 'waiting' } } }),
     expectedKeys: ['(differs:widget:default/web:status.nodes.1)']
   },
+  'a status that lists a replaced Secret is a note': {
+    plan: { kind: 'drift', child: { resource: 'secrets', namespace: 'default', name: 'ca', how: 'delete' } },
+    play: (s, hasFault) => s.operator.put('Widget web', { status: { issuer: 'CN=ca', ...(hasFault && { oldIssuer: 'CN=ca' }) } }),
+    expectedKeys: ['(differs:widget:default/web:status.oldIssuer)']
+  },
   'a Unix timestamp is ignored even if all reference runs share it': {
     play: (s, hasFault) =>
       s.operator.put(`ConfigMap backup-${hasFault ? 1800000777 : 1800000000}`, { data: { at: hasFault ? '1800000777' : '1800000000' } }),

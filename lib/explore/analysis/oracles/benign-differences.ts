@@ -45,6 +45,13 @@ export function noteReasonOf(context: StepContext, difference: StateDifference):
     return 'The operator rolled back to the stale state that it saw, then forward again. The revisions record that.'
   if (context.fault === 'drift' && context.normalized.run.plan?.child?.resource === 'jobs.batch' && isInformationalStatus)
     return 'The status reports on a Job that someone else deleted or edited.'
+  if (
+    context.fault === 'drift' &&
+    context.normalized.run.plan?.child?.resource === 'secrets' &&
+    isInformationalStatus &&
+    expected === undefined
+  )
+    return 'The operator had to replace a deleted Secret, and the status may list both versions.'
   if (context.fault === 'overlap' && isInformationalStatus && Number(actual) < Number(expected))
     return 'The next step saved some work, and the status counts that work.'
   if (isSwapInStatus(context.differences)) return 'Numbered members have only swapped their places in the status.'
