@@ -13,8 +13,7 @@ export const currentOperators: readonly Operator[] = [
     commit: 'b6bd3bcf8f60d717a98763d26acc983db7f97cb0', // 1.9.1
     explore: words('examples/rollout-bluegreen.yaml --crds manifests/install.yaml'),
     isResizable: true,
-    bugs: [],
-    untried: ['command']
+    bugs: []
   },
   {
     name: 'flink',
@@ -25,25 +24,22 @@ export const currentOperators: readonly Operator[] = [
     program: 'bin/flink-kubernetes-operator-1.15.0-shaded.jar',
     command: words('java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp bin/* org.apache.flink.kubernetes.operator.FlinkOperator'),
     sample: { file: 'examples/basic.yaml', needs: [serviceAccount('flink')] },
-    bugs: [],
-    untried: ['command']
+    bugs: []
   },
   {
     name: 'grafana',
     repository: 'grafana/grafana-operator',
     commit: '4c77de5f58dd663bf779d9ddf8bda66c150654f8', // 5.23.0
     explore: [],
-    bugs: [],
-    untried: ['command']
+    bugs: []
   },
   {
     name: 'mariadb',
     repository: 'mariadb-operator/mariadb-operator',
     commit: 'b2f76016ff71926414367f5347010766a7a1c257', // 26.6.0
-    explore: [],
-    isResizable: true,
-    bugs: [],
-    untried: ['command']
+    // The project's own sample needs Galera's agent.
+    explore: words('examples/manifests/mariadb_minimal.yaml --crds config/crd/bases --env ENABLE_WEBHOOKS=false'),
+    bugs: []
   },
   {
     name: 'victoriametrics',
@@ -51,8 +47,7 @@ export const currentOperators: readonly Operator[] = [
     commit: '5e62d6bf559fc63d556d16e8c8081643227a248c', // 0.74.1
     explore: words('config/examples/vmcluster.yaml --crds config/crd/overlay/crd.descriptionless.yaml --env ENABLE_WEBHOOKS=false'),
     isResizable: true,
-    bugs: [],
-    untried: ['command']
+    bugs: []
   }
 ]
 
@@ -91,8 +86,7 @@ export const operatorsWithBugs: readonly Operator[] = [
         summary: 'An override in a ConfigMap or Secret is ignored if its reference has no namespace.',
         pattern: /ignores .*override(ConfigMap|SecretConfig)/m
       }
-    ],
-    untried: ['command', 'patterns']
+    ]
   },
   {
     name: 'opentelemetry',
@@ -123,7 +117,6 @@ export const operatorsWithBugs: readonly Operator[] = [
         summary: 'A node selector stays in the pod template after it is removed from the spec.',
         pattern: /^(left-behind|unrecovered):[\s\S]*template\.spec\.nodeSelector/m
       }
-    ],
-    untried: ['command', 'patterns']
+    ]
   }
 ]

@@ -24,8 +24,6 @@ export interface Operator {
   readonly isResizable?: true
   readonly sample?: Sample
   readonly bugs: readonly Bug[]
-  /** What has never been run or compared with a real report. Remove an entry once you have checked it. */
-  readonly untried: readonly ('command' | 'patterns')[]
 }
 
 /** Derives the steps from a file in the checkout that cannot be used as it is. */
@@ -41,7 +39,7 @@ export interface Bug {
   /** The number of its issue or pull request in the repository, if it was published. */
   readonly issue?: number
   readonly summary: string
-  /** It is tested against a finding's id, title, differences and plans, each on its own line and in this order. */
+  /** It is tested against a finding's id, title, differences and plans, each on its own line and in this order. A missed bug's pattern is a guess. */
   readonly pattern: RegExp
 }
 

@@ -38,7 +38,7 @@ function describeExploration({ mode, report, cpuSeconds }: Exploration): string 
 }
 
 export function describeOutcome(outcome: Outcome): string[] {
-  const { repository, commit, bugs, untried } = outcome.operator
+  const { repository, commit, bugs } = outcome.operator
   return [
     ...outcome.explorations.map(describeExploration),
     ...bugs.flatMap(bug => {
@@ -46,8 +46,7 @@ export function describeOutcome(outcome: Outcome): string[] {
       const url = `https://github.com/${repository}/${bug.issue === undefined ? `tree/${commit}` : `issues/${bug.issue}`}`
       return [`${matches.length > 0 ? 'found' : 'missed'}: ${bug.summary} ${url}`, ...matches.map(({ id }) => `  as ${id}`)]
     }),
-    ...unmatchedOf(outcome).map(({ id, title }) => `to review: ${title} (${id})`),
-    ...(untried.length > 0 ? [`The table marks this row's ${untried.join(' and ')} as untried, so check the reports.`] : [])
+    ...unmatchedOf(outcome).map(({ id, title }) => `to review: ${title} (${id})`)
   ]
 }
 

@@ -1,4 +1,4 @@
-// The sealed third: three of eight current operators, and five of 15 published bugs. Do not read on while you tune `explore`.
+// The sealed third: three of eight current operators, and five of 15 published bugs. docs/internals/benchmarks.md has their first results.
 //
 // One random draw chose them. The bugs were drawn by operator, so that no run of an open row can show a sealed bug.
 
@@ -10,8 +10,7 @@ export const sealedCurrentOperators: readonly Operator[] = [
     repository: 'fluent/fluent-operator',
     commit: '7ab60a3ead9130cf9a24a3c07f540353dfa9e099', // 3.10.0
     explore: words('manifests/quick-start/fluentbit.yaml --crds manifests/setup/setup.yaml --rbac manifests/setup/setup.yaml'),
-    bugs: [],
-    untried: ['command']
+    bugs: []
   },
   {
     name: 'mpi',
@@ -19,8 +18,7 @@ export const sealedCurrentOperators: readonly Operator[] = [
     commit: '101db144e019e1de65aaded07745e9d805c2852a', // 0.8.0
     explore: words('examples/v2beta1/pi/pi.yaml --crds deploy/v2beta1 --rbac deploy/v2beta1'),
     isResizable: true,
-    bugs: [],
-    untried: ['command']
+    bugs: []
   },
   {
     name: 'prometheus',
@@ -29,8 +27,7 @@ export const sealedCurrentOperators: readonly Operator[] = [
     explore: words('--crds example/prometheus-operator-crd --rbac example/rbac/prometheus-operator'),
     isResizable: true,
     sample: { file: 'example/rbac/prometheus/prometheus.yaml', needs: [serviceAccount('prometheus')] },
-    bugs: [],
-    untried: ['command']
+    bugs: []
   }
 ]
 
@@ -68,7 +65,6 @@ export const sealedOperatorsWithBugs: readonly Operator[] = [
         summary: "The Ingress and the nodes' Services stay after external addressability is removed.",
         pattern: /^left-behind:(ingress:[^:\n]*|service:default\/example-solrcloud-N)$/m
       }
-    ],
-    untried: ['command', 'patterns']
+    ]
   }
 ]

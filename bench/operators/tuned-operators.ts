@@ -12,8 +12,7 @@ export const tutorial: Operator = {
   commit: '034c380389c00396878da8b388d42b17d55f8dd8', // 4.15.0
   explore: [],
   folder: 'docs/book/src/cronjob-tutorial/testdata/project',
-  bugs: [{ summary: 'The Degraded condition stays true after one failure to create a Job.', pattern: /^differs:cronjob:.*Degraded/m }],
-  untried: ['command', 'patterns']
+  bugs: [{ summary: 'The Degraded condition stays true after one failure to create a Job.', pattern: /^differs:cronjob:.*Degraded/m }]
 }
 
 export const tunedOperators: readonly Operator[] = [
@@ -48,8 +47,7 @@ export const tunedOperators: readonly Operator[] = [
         pattern: /^(not-applied|misapplied|left-behind):service:.*ports/m
       },
       { issue: 480, summary: 'A pod that cannot be scheduled stays after the spec is reverted.', pattern: /^unrecovered:/m }
-    ],
-    untried: ['command', 'patterns']
+    ]
   },
   {
     name: 'rabbitmq',
@@ -93,8 +91,7 @@ export const tunedOperators: readonly Operator[] = [
         summary: 'A change of the storage class is silently ignored.',
         pattern: /^(not-applied|misapplied|left-behind):.*storageClassName/m
       }
-    ],
-    untried: ['command', 'patterns']
+    ]
   },
   {
     name: 'mongodb',
@@ -122,8 +119,7 @@ export const tunedOperators: readonly Operator[] = [
         summary: 'An update of the replicas in the StatefulSet override differs from a fresh start.',
         pattern: /^(not-applied|misapplied|left-behind):[\s\S]*^field:.*statefulSet\.spec\.replicas/m
       }
-    ],
-    untried: ['command', 'patterns']
+    ]
   },
   {
     name: 'cass',
@@ -170,8 +166,7 @@ export const tunedOperators: readonly Operator[] = [
         summary: 'The operator panics if the Secret in configSecret has no annotations.',
         pattern: /^crash:.*checkDatacenterNameAnnotation/m
       }
-    ],
-    untried: ['command', 'patterns']
+    ]
   },
   {
     name: 'spotahome-redis',
@@ -191,7 +186,6 @@ export const tunedOperators: readonly Operator[] = [
         summary: 'A change to the persistent storage does not reach the StatefulSet.',
         pattern: /^(not-applied|misapplied|left-behind):[\s\S]*(volumeClaimTemplates|spec\.redis\.storage)/m
       }
-    ],
-    untried: ['command', 'patterns']
+    ]
   }
 ]
