@@ -31,7 +31,7 @@ async function findingsOf(...plans: object[][]): Promise<string[]> {
     if (name === 'sample') return runOf('old')
     return name === 'fresh' ? runOf('new') : runOf('old', plans[Number(name)].shift())
   }
-  const trials = new UpdateTrials({ trials: { reference, setReferenceErrors() {} }, shortTimeoutMs: 1, confirmTimeoutFor: () => 2, run }, [
+  const trials = new UpdateTrials({ trials: { reference, setReferenceErrors() {} }, updateTimeoutMs: 1, confirmTimeoutFor: () => 2, run }, [
     { name: 'sample', run() {} }
   ])
   await Promise.all(

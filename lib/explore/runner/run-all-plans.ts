@@ -65,6 +65,8 @@ export class Search implements TrialRunner {
   readonly #plans: SelectedPlans
   readonly #slowPlans: SlowPlans
   readonly shortTimeoutMs: number
+  /** How long the operator must be idle after an update. A longer wait would take a slow retry for an endless loop. */
+  readonly updateTimeoutMs: number
   readonly #context: SearchContext
   readonly #learned: LearnedReference
   readonly #results: Map<PlanResult['plan'], PlanResult>
@@ -97,7 +99,8 @@ export class Search implements TrialRunner {
     // A plan's step ends as soon as its state is right, so the operator's last pause may add to the first one of the next step.
     const { followsClock, schedule } = learned.reference.runs[0] ?? {}
     const pauses = followsClock && schedule === undefined && learned.quietMs > shortTimeoutMsMin ? 2 : 1
-    this.shortTimeoutMs = Math.min(context.patienceMs, Math.max(shortTimeoutMsMin, pauses * learned.quietMs))
+    this.updateTimeoutMs = Math.min(context.patienceMs, Math.max(shortTimeoutMsMin, learned.quietMs))
+    this.shortTimeoutMs = Math.min(context.patienceMs, pauses * this.updateTimeoutMs)
     this.trials = new AnomalyConfirmer(learned, context.options.ignore ?? [], this)
     this.#updates = new UpdateTrials(this, context.options.steps)
   }

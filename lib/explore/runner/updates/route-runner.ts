@@ -9,7 +9,7 @@ import { freshSteps, type UpdateRoutes, undoStepName } from './update-plans.js'
 
 export interface RunQueue {
   readonly trials: { readonly reference: Reference }
-  readonly shortTimeoutMs: number
+  readonly updateTimeoutMs: number
   run(spec: () => Omit<RunSpec, 'reference'>, priority: JobPriority, costAfter?: ContinuationCost): Promise<RecordedRun>
 }
 
@@ -36,9 +36,9 @@ export class RouteRunner {
     return this.#sampleRun
   }
 
-  runFresh(steps: readonly WorkloadStep[], priority: JobPriority, lastMs = this.#queue.shortTimeoutMs): Promise<RecordedRun> {
-    const { shortTimeoutMs } = this.#queue
-    const route = this.#routeOf(steps, (run, quietMs) => run.steps.at(-1)?.name !== steps.at(-1)?.name && quietMs >= shortTimeoutMs)
+  runFresh(steps: readonly WorkloadStep[], priority: JobPriority, lastMs = this.#queue.updateTimeoutMs): Promise<RecordedRun> {
+    const { updateTimeoutMs } = this.#queue
+    const route = this.#routeOf(steps, (run, quietMs) => run.steps.at(-1)?.name !== steps.at(-1)?.name && quietMs >= updateTimeoutMs)
     return this.#queue.run(() => ({ route, patienceMs: lastMs }), priority)
   }
 
@@ -47,7 +47,7 @@ export class RouteRunner {
       evaluateUpdate(this.#queue.trials.reference, steps, { fresh: [fresh], updated: run })
     )
     const route = this.#routeOf(updated, (run, quietMs) => {
-      const hasWaited = quietMs >= this.#queue.shortTimeoutMs
+      const hasWaited = quietMs >= this.#queue.updateTimeoutMs
       const step = run.steps.at(-1)?.name ?? ''
       return step === steps.update || step === steps.undo ? canLeaveStep(verdictOf(run), step, hasWaited) : hasWaited
     })
@@ -57,7 +57,7 @@ export class RouteRunner {
   /** Updates the sample and undoes that, before a fresh start has shown what to expect. It continues the run of another edit if it can. */
   runEditOfSample({ updated }: UpdateRoutes): Promise<RecordedRun> {
     const isBack = (run: RecordedRun): boolean => this.#isBackAtSample(run)
-    const spec = () => ({ route: this.#routeOf(updated, isBack), patienceMs: this.#queue.shortTimeoutMs })
+    const spec = () => ({ route: this.#routeOf(updated, isBack), patienceMs: this.#queue.updateTimeoutMs })
     return this.#queue.run(spec, 'in-turn', run => (isBack(run) ? 0 : undefined))
   }
 

@@ -177,7 +177,7 @@ export class UpdateTrials {
     const symptoms = verdict.symptoms.filter(item => isBugSymptom(item) && before.symptoms.some(({ id }) => id === item.id))
     if (routes.steps.undo === undefined) this.#runner.trials.setReferenceErrors(plan.step, referenceErrorsOf({ ...verdict, symptoms }))
     for (const difference of verdict.excused ?? []) this.#runner.excused.add(difference)
-    const wasSlow = updated?.steps.some(({ silenceMs }) => silenceMs > this.#runner.shortTimeoutMs)
+    const wasSlow = updated?.steps.some(({ silenceMs }) => silenceMs > this.#runner.updateTimeoutMs)
     observation.status = symptoms.length > 0 ? 'finding' : 'note'
     observation.verdict = symptoms.length > 0 ? { ...verdict, symptoms } : verdict.symptoms.length > 0 || wasSlow ? verdict : before
   }
@@ -245,7 +245,7 @@ export class UpdateTrials {
     const fresh = await this.#routes.runFresh(routes.fresh, priority)
     const freshVerdict = evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh] })
     if (freshVerdict.symptoms.length > 0 || freshVerdict.skipReason !== undefined) return { verdict: freshVerdict, fresh, ms: fresh.ms }
-    const updated = await this.#routes.runUpdated(routes, fresh, 'first', this.#runner.shortTimeoutMs)
+    const updated = await this.#routes.runUpdated(routes, fresh, 'first', this.#runner.updateTimeoutMs)
     return { verdict: evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh], updated }), fresh, ms: fresh.ms + updated.ms }
   }
 }
