@@ -161,6 +161,7 @@ t.test('a discovered sample or webhook that fails is left out with a notice', as
   t.match(notices, [/without them/, /sample a, .*Required value/])
   t.equal(revise(project, unserved, { webhooks: 'mine.yaml' }), undefined, "the user's own webhooks stay")
   t.equal(revise({ ...project, webhooks: [] }, unserved), undefined)
+  t.equal(revise(project, new RejectedStepError('a', 'admission webhook "v" denied the request', '')), undefined, 'a denial may be a bug')
   t.equal(revise({ steps: [{ name: 'a' }] }, invalid), undefined, 'the last sample stays')
   t.equal(revise(project, new RejectedStepError('a', 'failed calling webhook "v": EOF', '')), undefined, 'a broken webhook is an error')
 })

@@ -92,7 +92,7 @@ export function reviseProject(
     return { ...project, webhooks: [] }
   }
   const steps = project.steps.filter(step => typeof step === 'string' || step.name !== error.step)
-  if (steps.length === 0 || steps.length === project.steps.length || error.refusal.includes('failed calling webhook')) return undefined
+  if (steps.length === 0 || steps.length === project.steps.length || error.refusal.includes('webhook')) return undefined
   notify(`Skipped the sample ${error.step}, because the API rejects it: ${error.refusal}`)
   return { ...project, steps }
 }
