@@ -49,8 +49,14 @@ const benignCases: Record<string, OracleCase> = {
   },
   'a status that lists a replaced Secret is a note': {
     plan: { kind: 'drift', child: { resource: 'secrets', namespace: 'default', name: 'ca', how: 'delete' } },
-    play: (s, hasFault) => s.operator.put('Widget web', { status: { issuer: 'CN=ca', ...(hasFault && { oldIssuer: 'CN=ca' }) } }),
-    expectedKeys: ['(differs:widget:default/web:status.oldIssuer)']
+    play: (s, hasFault) => s.operator.put('Widget web', { status: { bundle: Array(hasFault ? 2 : 1).fill({ issuer: 'CN=ca' }) } }),
+    expectedKeys: ['(differs:widget:default/web:status.bundle.2.issuer)']
+  },
+  'an error that stays after a Secret is replaced is no note': {
+    plan: { kind: 'drift', child: { resource: 'secrets', namespace: 'default', name: 'ca', how: 'delete' } },
+    play: (s, hasFault) => s.operator.put('Widget web', { status: { issuer: 'CN=ca', ...(hasFault && { problem: 'no CA' }) } }),
+    expectedKeys: ['differs:widget:default/web:status.problem'],
+    waits: true
   },
   'a Unix timestamp is ignored even if all reference runs share it': {
     play: (s, hasFault) =>

@@ -49,6 +49,7 @@ export function noteReasonOf(context: StepContext, difference: StateDifference):
     context.fault === 'drift' &&
     context.normalized.run.plan?.child?.resource === 'secrets' &&
     isInformationalStatus &&
+    path?.includes(']#') &&
     expected === undefined
   )
     return 'The operator had to replace a deleted Secret, and the status may list both versions.'
