@@ -373,7 +373,8 @@ export class DashboardState {
    * URL may change.
    */
   #updateUrl(): void {
-    const link = this.source.linkTo?.(Math.round(this.displayedUs.value), Math.round(this.spanUs.value), this.view.value)
+    const us = this.playheadUs.value ?? this.history.untilUs // `displayedUs` lags behind until the next frame.
+    const link = this.source.linkTo?.(Math.round(us), Math.round(this.spanUs.value), this.view.value)
     // Leave the URL unchanged, so that a reload restarts the tour.
     if (tourProgress.value !== undefined && link?.includes('deeds=') !== true) return
     if (link !== undefined && `#${link}` !== location.hash) history.replaceState(null, '', `#${link}`)

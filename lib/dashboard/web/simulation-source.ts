@@ -43,7 +43,7 @@ class SimulationSource implements DashboardSource, TimeControl {
   readonly timeControl: TimeControl = this
   readonly view: string | undefined
   readonly spanUs: number | undefined
-  hasReachedLinkTime = false
+  hasReachedLinkTime = false // The URL is not updated until the records up to the time in the link have arrived.
   readonly #link: PlaygroundLink
   readonly #worker: Worker
   readonly #name: string // Names the simulation in error messages.
@@ -52,7 +52,7 @@ class SimulationSource implements DashboardSource, TimeControl {
   #listener: SourceListener | undefined
   #actions: readonly PlannedAction[]
   #isOpening: boolean
-  #hasReachedLinkTime: boolean // Whether the simulation has reached the time in the link. The URL is not updated before then.
+  #hasCaughtUp: boolean // The simulation has reached the time in the link. Its last records come with the next batch.
   #showsCatchUpStatus = false // Whether the status still says that the simulation is running up to the time in the link.
   #branch = 0
   #lastId = 0
@@ -66,7 +66,7 @@ class SimulationSource implements DashboardSource, TimeControl {
     this.#link = link
     this.#actions = link.deeds
     this.#isOpening = link.at === undefined
-    this.#hasReachedLinkTime = link.at === undefined
+    this.#hasCaughtUp = link.at === undefined
     this.title = `${system ?? 'A cluster'} in this tab, seed ${link.seed}`
     this.view = link.view
     this.spanUs = link.spanUs ?? (this.isSystem && link.at !== undefined ? systemSpanUs : undefined)
@@ -81,7 +81,7 @@ class SimulationSource implements DashboardSource, TimeControl {
     this.#worker.onerror = event =>
       listener.ended(`${this.#name} cannot run in this browser: ${event.message || 'its script did not load'}`)
     this.#worker.onmessage = ({ data }: { readonly data: FromWorld }) => this.#handleMessage(listener, data)
-    if (this.#hasReachedLinkTime) return
+    if (this.#hasCaughtUp) return
     listener.speedChanged(0) // The simulation will pause at the time in the link.
     this.#showsCatchUpStatus = true
     listener.statusChanged('Running up to the time in this link…')
@@ -121,7 +121,7 @@ class SimulationSource implements DashboardSource, TimeControl {
   }
 
   linkTo(atUs: number, spanUs: number, view: string): string | undefined {
-    if (!this.#hasReachedLinkTime || (this.#actions.length > 0 && loadedCatalogue.value === undefined)) return undefined
+    if (!this.hasReachedLinkTime || (this.#actions.length > 0 && loadedCatalogue.value === undefined)) return undefined
     const { seed, steps } = this.#link
     const link = { seed, deeds: this.#actions, ...(steps && { steps }), view }
     return writeLink(this.#isOpening ? link : { ...link, at: { atUs }, spanUs }, currentActionCodec())
@@ -147,7 +147,7 @@ class SimulationSource implements DashboardSource, TimeControl {
         // Acknowledge the batch on the next frame, so that the simulation waits for a slow or hidden tab.
         requestAnimationFrame(() => this.#send({ type: 'taken' }))
         if (message.branch !== this.#branch) return
-        this.hasReachedLinkTime = this.#hasReachedLinkTime
+        this.hasReachedLinkTime = this.#hasCaughtUp
         listener.records(message.records)
         return listener.reached(message.nowUs)
       case 'paced':
@@ -159,7 +159,7 @@ class SimulationSource implements DashboardSource, TimeControl {
       case 'did':
         if (this.#showsCatchUpStatus) listener.statusChanged('')
         this.#showsCatchUpStatus = false
-        this.#hasReachedLinkTime = true
+        this.#hasCaughtUp = true
         this.#actions = message.deeds
         return
       case 'answered':

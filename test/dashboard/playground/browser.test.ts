@@ -28,6 +28,23 @@ const textOf = (name: string): string => {
   return 'text' in content ? content.text : readFileSync(content.file, 'utf8')
 }
 
+/** Runs in the page. It fires the timer that updates the URL after every message from the simulation, the worst moments. */
+function recordEveryLink(): void {
+  const [realSetInterval, onMessage] = [setInterval, Object.getOwnPropertyDescriptor(Worker.prototype, 'onmessage')]
+  let updateUrl: (() => void) | undefined
+  globalThis.writtenLinks = []
+  history.replaceState = (_state, _title, link) => globalThis.writtenLinks.push(link)
+  globalThis.setInterval = (callback, ms) => {
+    updateUrl ??= callback
+    return realSetInterval(callback, ms)
+  }
+  Object.defineProperty(Worker.prototype, 'onmessage', {
+    set(handle) {
+      onMessage.set.call(this, event => [handle(event), updateUrl?.()])
+    }
+  })
+}
+
 t.test('index.html lists every chunk that the script imports, so that they load in parallel', async t => {
   const parts = textOf('page.js').match(/(?<=(?:from|import)"\.\/)part-\w+\.js/g) ?? []
   t.ok(parts.length > 0)
@@ -101,11 +118,12 @@ t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * tim
     server.close()
   })
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`
-  const open = async (t: Test, link: string, at = address, options: BrowserContextOptions = {}) => {
+  const open = async (t: Test, link: string, at = address, options: BrowserContextOptions = {}, initScript?: () => void) => {
     // Each test gets its own context, so that no state is shared. It must be closed, because an open page keeps simulating.
     const context = await browser.newContext({ viewport: { width: 1280, height: 800 }, ...options })
     t.teardown(() => context.close())
     await context.addInitScript(speedUpFrames)
+    if (initScript !== undefined) await context.addInitScript(initScript)
     const page = await context.newPage()
     const errors: string[] = []
     page.on('pageerror', error => errors.push(error.message))
@@ -162,14 +180,14 @@ t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * tim
     await tourButton('Restart control-0').waitFor()
     t.match((await membersOn(page)).join('; '), /leader, term 3/, 'the next leader is elected in term 3')
     await page.waitForFunction(() => /deeds=[\d.]+:kill:control-0:power:down,[\d.]+:timeout:.+&at=.+&span=/.test(location.hash))
-    // The URL is updated once a second.
-    await page.waitForTimeout(1_500)
+    // The URL is updated once a second. The page's timers fire in order, however busy the machine is.
+    await page.evaluate(() => new Promise(resolve => setTimeout(resolve, 1_500)))
     const time = (target: typeof page) => target.locator('output').first().textContent()
     const readMachineList = (target: typeof page) => target.getByRole('navigation', { name: 'Machines' }).textContent()
     const story = (target: typeof page) => target.locator('.story li:not(.later)').allTextContents()
     const [machinesText, expected, { hash }] = [await readMachineList(page), await story(page), new URL(page.url())]
 
-    const other = await open(t, hash)
+    const other = await open(t, hash, address, {}, recordEveryLink)
     await other.page.waitForFunction(
       text => document.querySelector('output')?.textContent === text,
       await page.locator('output').first().textContent()
@@ -179,7 +197,7 @@ t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * tim
     t.equal(await readMachineList(other.page), machinesText)
     t.strictSame(await story(other.page), expected)
     t.strictSame(await membersOn(other.page), await membersOn(page))
-    t.equal(new URL(other.page.url()).hash, hash)
+    t.strictSame(await other.page.evaluate(() => globalThis.writtenLinks), [], 'opening the link never changes it')
     t.strictSame([...errors, ...other.faults], [])
   })
 
