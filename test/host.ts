@@ -46,10 +46,12 @@ export function processStateOf(pid: number | string): string {
 }
 
 /** Whether this process may listen on ports below 1024. Windows and Docker let every user do that. */
-export const canBindLowPorts = await new Promise<boolean>(resolve => {
-  const server = createServer().on('error', (error: NodeJS.ErrnoException) => resolve(error.code !== 'EACCES'))
-  server.listen(4, '127.0.0.1', () => server.close(() => resolve(true))) // Port 4 is unassigned.
-})
+export const mayBindLowPorts = (): Promise<boolean> =>
+  new Promise<boolean>(resolve => {
+    const server = createServer().on('error', (error: NodeJS.ErrnoException) => resolve(error.code !== 'EACCES'))
+    server.listen(4, '127.0.0.1', () => server.close(() => resolve(true))) // Port 4 is unassigned.
+  })
+export const canBindLowPorts = await mayBindLowPorts()
 
 /** Reads the output of `npm pack --json`, which is a list before npm 12, and a map by package name since. */
 export const packResultOf = (output: string) => Object.values(JSON.parse(output))[0] as { filename: string; unpackedSize: number }

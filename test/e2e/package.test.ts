@@ -224,6 +224,17 @@ t.test('the playground command works when the install path contains a space', as
   t.strictSame(missingNotices(path.join(folder, 'page'), ['preact', 'yaml', 'msgpackr']), [])
 })
 
+const onRealWindows = { skip: process.platform !== 'win32' && 'this host cannot run Windows programs', timeout: 900_000 }
+
+t.test('on Windows, all checks pass, including the privacy of keys, which Wine cannot show', onRealWindows, async t => {
+  writeFileSync(path.join(folder, 'checks.mjs'), readFileSync(path.join(checkout, 'test/platforms/windows/checks.mjs')))
+  // kabuki leaves the permissions below LOCALAPPDATA alone, and the temporary folder is usually there.
+  const PATH = [path.dirname(kubectlPath()), process.env.PATH].join(path.delimiter)
+  const options = { cwd: folder, env: { ...env, PATH, LOCALAPPDATA: path.join(folder, 'local') } }
+  const { stdout } = await promisify(execFile)(process.execPath, ['--test-reporter=tap', 'checks.mjs'], options).catch(error => error)
+  t.match(stdout, /^# fail 0\s+# cancelled 0\s+# skipped 0$/m)
+})
+
 const longTest = { skip: skipUnlessLong, timeout: 1_800_000 }
 
 t.test('the same tarball runs on every supported Node version, before and after its code cache is written', longTest, async t => {

@@ -12,7 +12,7 @@ import {
   type SocketsMetrics
 } from '../../../lib/io/sockets/index.js'
 import { loadSockets } from '../../../lib/io/sockets/node/port.js'
-import { canBindLowPorts } from '../../host.js'
+import { canBindLowPorts, mayBindLowPorts } from '../../host.js'
 import { skipUnlessRoot } from '../../root.js'
 import { PortHarness } from '../port-harness.js'
 
@@ -204,8 +204,7 @@ t.test('a listener is remapped when its port is not available', async t => {
         address: ownAddress,
         port: 998
       })
-      if (!opened.moved) return t.pass('this system lets anybody bind privileged ports')
-      t.match(opened, { port: 50_998, moved: true })
+      t.hasStrict(opened, (await mayBindLowPorts()) ? { port: 998, moved: false } : { port: 50_998, moved: true })
     } finally {
       if (root) process.seteuid?.(0)
     }

@@ -14,7 +14,8 @@ t.test('programs, pods and sockets work with Windows Node', unlessWine, async t 
   const checks = readFileSync('test/platforms/windows/checks.mjs', 'utf8')
   const output = await runInProject(windows, `${prelude}; node --test-reporter=tap checks.mjs; remaining`, { 'checks.mjs': checks })
   const results = [...output.matchAll(/^(ok|not ok) \d+ - (.*?)(?: # SKIP (.*))?\n((?: .*\n)*)/gm)]
-  for (const [, result, title, skip, details] of results) t.equal(result, 'ok', title, { skip, details })
+  for (const [, result, title, skip, details] of results)
+    t.equal(result, 'ok', title, { skip: skip && `this host cannot check it: ${skip}`, details })
   t.equal(results.length, checks.match(/^test\(/gm)?.length, 'every check was run', { output })
   t.match(output, /^remaining: 0$/m)
 })
