@@ -5,6 +5,7 @@
 // also fail the run, except those that match the regular expression in KABUKI_MAY_SKIP.
 
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 
 const byDesign = /^only in test:long$|^not chosen$|^this host cannot |lacks the capability /
@@ -19,6 +20,7 @@ let diagnosed // The failure whose diagnostics are being read.
 let isFinished = false
 
 const tests = spawn(process.execPath, process.argv.slice(2), { stdio: ['ignore', 'pipe', 'inherit'] })
+const exited = once(tests, 'exit')
 for await (const line of createInterface({ input: tests.stdout })) {
   if (line.startsWith('# { total: ')) isFinished = true
   const depth = (line.length - line.trimStart().length) >> 2
@@ -48,4 +50,6 @@ if (allowed.length > 0) console.log(`\nSkipped for missing prerequisites:\n${all
 for (const reason of missing) if (isRequired(reason)) failures.push([`a prerequisite is missing: ${reason}`])
 if (failures.length > 0)
   console.log(`\nWhat failed:\n\n${failures.map(lines => lines.slice(0, linesPerFailureMax).join('\n')).join('\n\n')}\n`)
-process.exitCode = isFinished && failures.length === 0 ? 0 : 1
+const [code, signal] = await exited
+if (code !== 0 && failures.length === 0) console.log(`The tests ended with ${signal ?? `exit code ${code}`}.`)
+process.exitCode = isFinished && code === 0 && failures.length === 0 ? 0 : 1

@@ -2,29 +2,18 @@
 //
 //   all.js [PATH…]          the tests of `npm test`, or those whose path below `test` starts with a PATH
 //   all.js --root           the files of `npm test` that check more as root (root.ts)
-//   all.js --long [PART…]   the parts of `npm run test:long` (parts.ts)
-//   all.js --parts          the names of those parts, as JSON
 //
 // The `tap` command is not installed: it loads coverage hooks into every Node process, which takes longer than most files do.
 
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
+import t from 'tap'
 import { missingClient } from '../build/kubectl-helm-binaries.js'
 import { launchOptions, sustainedLoadOptions } from '../lib/runtime/threads/process-launch-tuning.js'
-import { hasLongTests, hasOnlyLongTests, hasRootTests, jobs, partOf, usesClusterHarness } from './parts.js'
+import { hasOnlyLongTests, hasRootTests, usesClusterHarness } from './parts.js'
+import { findTestFiles, ownProcessPrefixes } from './test-files.js'
 
-const { values, positionals: chosen } = parseArgs({
-  options: { long: { type: 'boolean' }, parts: { type: 'boolean' }, root: { type: 'boolean' } },
-  allowPositionals: true
-})
-const names = jobs.map(({ name }) => name)
-if (values.parts) {
-  console.log(JSON.stringify(names))
-  process.exit()
-}
-
-const { default: t } = await import('tap')
-const { findTestFiles, ownProcessPrefixes } = await import('./suites/suite.js')
+const { values, positionals: chosen } = parseArgs({ options: { root: { type: 'boolean' } }, allowPositionals: true })
 const noKubectl = missingClient('kubectl')
 const timeoutMs = 1_200_000
 /** tap adds its hooks to NODE_OPTIONS. They are slow, and pass themselves on to every process that a test starts. */
@@ -36,10 +25,10 @@ const nodeOptions = [...launchOptions(), ...sustainedLoadOptions, ...laterOptimi
 /** With V8 options, Node cannot use its own code cache, so each new thread would start more slowly. */
 const singleThreaded = /^(suites\/(checkers|dashboard|kubernetes|others|sim|store)|docs\/lessons|tidy)\./
 
-function run(test, files: readonly string[], concurrency: number, variables = {}): void {
-  const env = { ...process.env, TAP_TIMEOUT: String(timeoutMs / 1000), ...variables }
-  test.jobs = concurrency
-  if (files.length === 0) test.fail('no test file matches')
+function run(files: readonly string[], concurrency: number): void {
+  const env = { ...process.env, TAP_TIMEOUT: String(timeoutMs / 1000) }
+  t.jobs = concurrency
+  if (files.length === 0) t.fail('no test file matches')
   for (const file of files) {
     const args = [
       ...withoutHooks,
@@ -48,7 +37,7 @@ function run(test, files: readonly string[], concurrency: number, variables = {}
       fileURLToPath(new URL(file, import.meta.url))
     ]
     const skip = noKubectl && usesClusterHarness(file) && noKubectl
-    test.spawn(launcher, args, { buffered: true, env, skip, timeout: timeoutMs }, `dist/test/${file}`)
+    t.spawn(launcher, args, { buffered: true, env, skip, timeout: timeoutMs }, `dist/test/${file}`)
   }
 }
 
@@ -65,21 +54,9 @@ function interleave(files: readonly string[]): string[] {
 }
 
 t.setTimeout(0)
-if (values.long) {
-  const files = findTestFiles([''], ['suites/']).filter(hasLongTests)
-  for (const name of chosen.length === 0 ? names : chosen) {
-    const matchingJobs = jobs.filter(job => job.name === name || job.part.name === name)
-    if (matchingJobs.length === 0) t.fail(`there is no part "${name}": use ${names.join(', ')}`)
-    for (const { name, part, variables } of matchingJobs) {
-      const partFiles = files.filter(file => partOf(file) === part)
-      await t.test(name, { timeout: 0 }, async t => run(t, partFiles, part.concurrency, { KABUKI_LONG: '1', ...variables }))
-    }
-  }
-} else {
-  const candidates = values.root ? findTestFiles([''], ['suites/']).filter(hasRootTests) : findTestFiles(['suites/', ...ownProcessPrefixes])
-  const files = candidates.filter(file => !hasOnlyLongTests(file) && (chosen.length === 0 || chosen.some(path => file.startsWith(path))))
-  // Each of the several hundred Node processes would spend 0.1 s on these certificates, and none of them downloads anything.
-  delete process.env.NODE_EXTRA_CA_CERTS
-  // Run more files than a small machine has cores, because tests that start clusters wait for a third of the time.
-  run(t, interleave(files), 5)
-}
+const candidates = values.root ? findTestFiles([''], ['suites/']).filter(hasRootTests) : findTestFiles(['suites/', ...ownProcessPrefixes])
+const files = candidates.filter(file => !hasOnlyLongTests(file) && (chosen.length === 0 || chosen.some(path => file.startsWith(path))))
+// Each of the several hundred Node processes would spend 0.1 s on these certificates, and none of them downloads anything.
+delete process.env.NODE_EXTRA_CA_CERTS
+// Run more files than a small machine has cores, because tests that start clusters wait for a third of the time.
+run(interleave(files), 5)

@@ -1,4 +1,4 @@
-// The parts of `npm run test:long`. Each should take at most 15 minutes on 2 cores.
+// The parts of `npm run test:long`. Their files start in this order.
 //
 // A test file belongs to test:long if it imports `long.ts`, directly or through a helper. It runs in the first part that matches its path.
 // The last part matches everything, so no file can be left out.
@@ -8,53 +8,40 @@ import { readFileSync } from 'node:fs'
 interface Part {
   readonly name: string
   readonly files: RegExp
-  /** How many files run at a time. */
-  readonly concurrency: number
-  /**
-   * Splits the part into shards named `name-1`, `name-2` and so on. Each shard runs the same files with a variable such
-   * as `SHARE=1/4`, which the files use to select their tests.
-   */
-  readonly shares?: number
+  /** Its files fill the machine, so nothing runs beside them. */
+  readonly runsAlone?: true
 }
 
 export const parts: readonly Part[] = [
-  { name: 'seeds', files: /^(seed-search|runtime\/sim|store\/raft)\//, concurrency: 2 },
-  { name: 'mutation', files: /^mutation\//, concurrency: 1 },
-  { name: 'planted', files: /^e2e\/planted/, concurrency: 1, shares: 4 },
-  { name: 'explore-command', files: /^e2e\/explore-command/, concurrency: 1 },
-  { name: 'explore', files: /^(e2e|docs)\/explore/, concurrency: 1 },
-  { name: 'fault-table', files: /^e2e\/fault-table/, concurrency: 1 },
-  { name: 'fault-effects', files: /^e2e\/fault-effects/, concurrency: 1, shares: 2 },
-  { name: 'chaos', files: /^(e2e\/(chaos|fault-impact)|docs\/chaos|chaos\/experiment)/, concurrency: 3 },
-  { name: 'faults', files: /^(faults\/|e2e\/(faults|api-faults|dns|pod-traffic|partition|link-fault-scope))/, concurrency: 3 },
+  { name: 'seeds', files: /^(seed-search|runtime\/sim|store\/raft)\// },
+  { name: 'mutation', files: /^mutation\// },
+  { name: 'planted', files: /^e2e\/planted/ },
+  { name: 'explore-command', files: /^e2e\/explore-command/ },
+  { name: 'explore', files: /^(e2e|docs)\/explore/ },
+  { name: 'fault-table', files: /^e2e\/fault-table/ },
+  { name: 'fault-effects', files: /^e2e\/fault-effects/ },
+  { name: 'chaos', files: /^(e2e\/(chaos|fault-impact)|docs\/chaos|chaos\/experiment)/ },
+  { name: 'faults', files: /^(faults\/|e2e\/(faults|api-faults|dns|pod-traffic|partition|link-fault-scope))/ },
   {
     name: 'containers',
-    files: /^(containers\/|e2e\/(containers|real-pod|allowed-ports|linux-namespaces|user-images|cluster-run))/,
-    concurrency: 2
+    files: /^(containers\/|e2e\/(containers|real-pod|allowed-ports|linux-namespaces|user-images|cluster-run))/
   },
-  { name: 'databases', files: /^e2e\/database-examples/, concurrency: 1 },
-  { name: 'scenarios', files: /^e2e\/standard-scenarios/, concurrency: 1 },
-  { name: 'machines', files: /^e2e\/(advertised|node-join|lab|upstream-components|ha-control-plane)/, concurrency: 2 },
-  { name: 'real-nodes', files: /^e2e\/real-nodes/, concurrency: 1 },
-  { name: 'store', files: /^(store\/|e2e\/(etcd|external-etcd|store|watch-failover))/, concurrency: 2 },
-  { name: 'full-store', files: /^e2e\/full-store/, concurrency: 1 },
-  { name: 'dashboard', files: /^(dashboard\/|e2e\/dashboard|docs\/lessons)/, concurrency: 2 },
-  { name: 'clients', files: /^e2e\/(examples|envtest)/, concurrency: 2 },
-  { name: 'clock', files: /^e2e\/clock/, concurrency: 1 },
-  { name: 'actors', files: /^(user-actors\/|docs\/actors)/, concurrency: 1 },
-  { name: 'package', files: /^(docs\/|e2e\/package)/, concurrency: 2 },
-  { name: 'windows', files: /^platforms\/windows/, concurrency: 2 },
-  { name: 'macos', files: /^platforms\/macos/, concurrency: 2 },
-  { name: 'systemd', files: /^platforms\/systemd/, concurrency: 1 },
-  { name: 'other', files: /^/, concurrency: 3 }
+  { name: 'databases', files: /^e2e\/database-examples/ },
+  { name: 'scenarios', files: /^e2e\/standard-scenarios/ },
+  { name: 'machines', files: /^e2e\/(advertised|node-join|lab|upstream-components|ha-control-plane)/ },
+  { name: 'real-nodes', files: /^e2e\/real-nodes/ },
+  { name: 'store', files: /^(store\/|e2e\/(etcd|external-etcd|store|watch-failover))/ },
+  { name: 'full-store', files: /^e2e\/full-store/ },
+  { name: 'dashboard', files: /^(dashboard\/|e2e\/dashboard|docs\/lessons)/ },
+  { name: 'clients', files: /^e2e\/(examples|envtest)/ },
+  { name: 'clock', files: /^e2e\/clock/ },
+  { name: 'actors', files: /^(user-actors\/|docs\/actors)/ },
+  { name: 'package', files: /^(docs\/|e2e\/package)/ },
+  { name: 'windows', files: /^platforms\/windows/ },
+  { name: 'macos', files: /^platforms\/macos/ },
+  { name: 'systemd', files: /^platforms\/systemd/ },
+  { name: 'other', files: /^/ }
 ]
-
-/** Each job runs one part, or one shard of a part. */
-export const jobs = parts.flatMap(part => {
-  const { name, shares } = part
-  if (shares === undefined) return [{ name, part, variables: {} }]
-  return Array.from({ length: shares }, (_, at) => ({ name: `${name}-${at + 1}`, part, variables: { SHARE: `${at + 1}/${shares}` } }))
-})
 
 export const partOf = (file: string): Part => parts.find(({ files }) => files.test(file)) as Part
 

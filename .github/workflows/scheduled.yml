@@ -19,12 +19,12 @@ jobs:
       - uses: ./.github/actions/setup
       - run: npm run build
       - id: list
-        run: echo "names=$(node dist/test/all.js --parts)" >> "$GITHUB_OUTPUT"
+        run: echo "names=$(node dist/test/release/long-tests.js --parts)" >> "$GITHUB_OUTPUT"
 
   long:
     needs: parts
     runs-on: ubuntu-24.04
-    timeout-minutes: 40
+    timeout-minutes: 70
     strategy:
       fail-fast: false
       matrix:

@@ -5,30 +5,12 @@
 // redirected to its subtest.
 
 import t from 'tap'
-import { listRecursively } from '../host.js'
+import { findTestFiles, ownProcessPrefixes } from '../test-files.js'
 
 // The developer's options must not reach the Node processes that tests start.
 delete process.env.NODE_OPTIONS
 
-/** These files run in their own processes, because they start clusters, use all cores, or exit the process. */
-export const ownProcessPrefixes = [
-  'docs/',
-  'e2e/',
-  'mutation/',
-  'tidy.test.js',
-  'kubernetes/kubelet/node-on-threads.test.js',
-  'containers/contract/'
-]
-
 const root = new URL('../', import.meta.url)
-const names = listRecursively(root)
-const files = names.filter(name => name.endsWith('.test.js')).sort()
-
-/** Returns the test files whose path below `test` starts with one of `prefixes` and with none of `without`. */
-export function findTestFiles(prefixes: readonly string[], without: readonly string[] = []): string[] {
-  const isIn = (list: readonly string[]) => (file: string) => list.some(prefix => file.startsWith(prefix))
-  return files.filter(isIn(prefixes)).filter(file => !isIn(without)(file))
-}
 
 export async function runSuite(prefixes: readonly string[], { without = [] }: { readonly without?: readonly string[] } = {}) {
   const { test, teardown } = t

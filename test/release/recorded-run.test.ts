@@ -1,0 +1,56 @@
+// Tests the release check's results with small jobs that go through the real TAP reporter.
+
+import { readFileSync, writeFileSync } from 'node:fs'
+import t from 'tap'
+import { runRecorded } from './recorded-run.js'
+import { formatTable, resultOf } from './results.js'
+
+const job = (name: string, script: string, more = {}) => ({
+  part: name,
+  name,
+  command: [process.execPath, '.ci/report.mjs', '-e', script],
+  variables: { CI: '' },
+  ...more
+})
+const prints = (line: string) => `console.log('${line}\\n# { total: 1 }');`
+const print = () => {}
+
+t.test('a job passes only if it finishes without a failure or a missing prerequisite', async t => {
+  const rows = [
+    [job('passes', prints('ok 1 - a')), 'passed'],
+    [job('fails', prints('not ok 1 - a')), 'failed'],
+    [job('ends early', "console.log('ok 1 - a')"), 'failed'],
+    [job('crashes at its end', `${prints('ok 1 - a')} process.exitCode = 1`), 'failed'],
+    [job('skips', prints('ok 1 - a # SKIP there is no wine')), 'not run'],
+    [job('may skip', prints('ok 1 - a # SKIP this needs root'), { maySkip: /root/ }), 'passed'],
+    [job('cannot start', prints('ok 1 - a'), { missing: 'there is no go' }), 'not run']
+  ]
+  const jobs = rows.map(([job]) => job)
+  const attempts = await runRecorded(jobs, { folder: t.testdir(), print })
+  for (const [job, result] of rows) t.equal(resultOf([job], attempts), result, job.name)
+  t.equal(resultOf([jobs[0], job('never started', '')], attempts), 'not run')
+  t.match(formatTable(jobs, attempts), /^skips +not run +0 of 1 .*there is no wine.*there is no go/ms)
+})
+
+t.test('a second run repeats only what has not passed, and still reports the failure', async t => {
+  const folder = t.testdir()
+  const [runs, fix] = [`${folder}/runs`, `${folder}/fix`]
+  const jobs = [
+    job('steady', `fs.appendFileSync(${JSON.stringify(runs)}, 'x'); ${prints('ok 1 - a')}`),
+    job('flaky', `if (fs.existsSync(${JSON.stringify(fix)})) ${prints('ok 1 - a')}`)
+  ]
+  t.equal(resultOf(jobs, await runRecorded(jobs, { folder, print })), 'failed')
+  writeFileSync(fix, '')
+  const attempts = await runRecorded(jobs, { folder, print })
+  t.equal(readFileSync(runs, 'utf8'), 'x')
+  t.match(formatTable(jobs, attempts), /^flaky +passed .*^flaky failed before it passed/ms)
+})
+
+t.test('a result is not saved if the source has changed meanwhile', async t => {
+  const folder = t.testdir()
+  const checkSource = () => {
+    throw new Error('changed')
+  }
+  await t.rejects(runRecorded([job('passes', prints('ok 1 - a'))], { folder, print, checkSource }), /changed/)
+  t.strictSame(await runRecorded([], { folder, print }), {})
+})
