@@ -2,7 +2,7 @@
 // and the checkers then verify the history.
 //
 // The tests that start a cluster run only in `test:long`. KABUKI_CHAOS_SECONDS sets the duration, and KABUKI_CHAOS_SEED
-// the seed.
+// the seed. The release check runs the command for an hour.
 
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
@@ -10,7 +10,7 @@ import t, { type Test } from 'tap'
 import { skipUnlessLong } from '../long.js'
 import { command, runNode, TestCluster, until } from './cli-cluster-harness.js'
 
-const seconds = Number(process.env.KABUKI_CHAOS_SECONDS ?? 200)
+const seconds = Number(process.env.KABUKI_CHAOS_SECONDS ?? 60)
 const seed = Number(process.env.KABUKI_CHAOS_SEED ?? 1)
 const roundSeconds = 60
 /** The time that a round needs besides its chaos, to start and to recover. */

@@ -1,7 +1,7 @@
 // Fills a cluster with large objects up to its quota. The cluster must then reject further objects, keep serving,
 // survive a restart, support a backup, and accept writes again after deletes.
 //
-// `npm test` uses a small quota. With KABUKI_LONG the test uses the default quota of 2 GiB, and needs 12 GB of memory.
+// The quota makes a list larger than V8's longest string, 512 MiB. `npm run bench -- full-store` fills the default quota.
 
 import '../long-only.js'
 import { randomBytes } from 'node:crypto'
@@ -10,12 +10,11 @@ import { get } from 'node:https'
 import t, { type Test } from 'tap'
 import { readKubeconfig } from '../../lib/cluster/index.js'
 import { type ApiError, Client, type KubernetesObject } from '../../lib/testing/index.js'
-import { isLong } from '../long.js'
 import { command, runNode, TestCluster, until } from './cli-cluster-harness.js'
 
-const args = isLong ? [] : [`--store-quota-bytes=${16 << 20}`, `--thread-memory-bytes=${512 << 20}`, '--nodes=1', '--stores=1']
-const quotaMib = isLong ? 2048 : 16
-const timeout = isLong ? 3_600_000 : 600_000
+const quotaMib = 600
+const args = [`--store-quota-bytes=${quotaMib << 20}`, '--nodes=1']
+const timeout = 1_800_000
 const writers = 4
 const namespace = 'heavy'
 
@@ -146,7 +145,7 @@ step('a full store still serves reads, lists and deletes', async t => {
 })
 
 step('a full store accepts repeated updates of the same size', async () => {
-  for (let count = 0; count < (isLong ? 3_000 : 10); count++) await client.patch(secret(`secret-${count % 10}`))
+  for (let count = 0; count < 900; count++) await client.patch(secret(`secret-${count % 10}`))
 })
 
 step('a full store keeps all acknowledged writes across a restart', async t => {

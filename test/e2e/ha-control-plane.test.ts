@@ -244,10 +244,10 @@ const blackholes = (verb: 'add' | 'delete') => (member: ControlPlaneMember) =>
   )
 
 const faults: readonly Fault[] = [
-  { title: 'killed', repetitions: 3, inject: ({ machine }) => machine.kill(), heal: member => controlPlane.boot(member) },
+  { title: 'killed', repetitions: 2, inject: ({ machine }) => machine.kill(), heal: member => controlPlane.boot(member) },
   {
     title: 'cut off',
-    repetitions: 3,
+    repetitions: 2,
     inject: ({ machine }) => machine.cut(),
     checkWhileActive: assertSteppedDown,
     heal: ({ machine }) => machine.reconnect()

@@ -30,6 +30,8 @@ t.test('the documented commands install kabuki with npm 10, 11 and 12', { skip: 
     await shell('.', `npm install --prefix npm npm@${npm}`)
     t.match(await shell('.', 'npm --version'), new RegExp(`^${npm}\\.`))
     for (const [at, command] of [...commands].entries()) {
+      // An install from the source builds kabuki, which takes minutes. The oldest and the newest npm are enough for that.
+      if (npm === 11 && command.includes('git+') && !command.includes('#built')) continue
       const app = `app-${npm}-${at}`
       mkdirSync(join(folder, app))
       writeFileSync(join(folder, app, 'package.json'), '{}')

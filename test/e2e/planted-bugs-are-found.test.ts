@@ -5,7 +5,6 @@
 // bug.
 // - `PLANS='*'` runs every plan, which takes hours.
 // - `ONLY=python` selects tests by their title.
-// - `SHARE=2/4` runs every fourth test, starting with the second.
 
 import t from 'tap'
 import { explore } from '../../lib/index.js'
@@ -16,6 +15,12 @@ import { commandOf, crds, oldVersionOf, type PlantedOperator, plantedOperators, 
 const patienceMs = 8_000
 
 t.setTimeout(0)
+const titleOf = ({ language, name }: PlantedOperator): string => `${language}: ${name}`
+const matching = plantedOperators.filter(operator => titleOf(operator).includes(process.env.ONLY ?? ''))
+if (matching.length === 0) t.fail(`no operator matches ONLY=${process.env.ONLY}`)
+// A build blocks this process, so it must not happen while an exploration runs.
+for (const operator of matching) if (!skipUnlessLong && !skipReasonFor(operator.language)) commandOf(operator)
+
 t.jobs = 4 // An exploration spends most of its time waiting for an idle operator.
 
 t.test('explore finds the missing Secret, and names the write after which the operator was killed', async t => {
@@ -30,14 +35,8 @@ t.test('explore finds the missing Secret, and names the write after which the op
   )
 })
 
-const titleOf = ({ language, name }: PlantedOperator): string => `${language}: ${name}`
-const matching = plantedOperators.filter(operator => titleOf(operator).includes(process.env.ONLY ?? ''))
-if (matching.length === 0) t.fail(`no operator matches ONLY=${process.env.ONLY}`)
-const [shard, shardCount] = (process.env.SHARE ?? '1/1').split('/').map(Number)
-const chosen = matching.filter((_, at) => at % shardCount === shard - 1)
-
 const passedCounts: number[] = []
-const tests = chosen.map(operator => {
+const tests = matching.map(operator => {
   const { language, finding, clock } = operator
   const plans = [process.env.PLANS ?? operator.plans]
   const run = (isFixed: boolean) =>

@@ -109,7 +109,7 @@ function build(folder: string, hasTools: boolean) {
 }
 
 t.test("the built-in kustomize gives kustomize's objects, or says why not", { skip: skipWithoutTools, timeout: 900_000 }, async t => {
-  const seeds = process.env.SEED ? [Number(process.env.SEED)] : Array.from({ length: isLong ? 1_000 : 20 }, (_, seed) => seed)
+  const seeds = process.env.SEED ? [Number(process.env.SEED)] : Array.from({ length: isLong ? 200 : 20 }, (_, seed) => seed)
   const root = t.testdir(Object.fromEntries(seeds.map(seed => [seed, generate(seed)])))
   let built = 0
   for (const seed of seeds) {

@@ -14,37 +14,22 @@ interface Block {
   readonly shown: readonly { readonly lines: readonly string[] }[]
 }
 
-/** Commands that the emulation cannot run, and the lines of the page's output that only they print. */
-export interface SkippedCheck {
-  readonly lines: RegExp
-  readonly reason: string
-}
+/** These slow blocks use nothing of the system that an earlier block of their page does not. test/docs runs them on Linux. */
+const repeatsEarlierBlock = /--mended|lock-mended|sim counter|^for seed/m
 
 const quickStart = 'docs/getting-started/quick-start.md'
 const linuxGuides = ['run-real-images.md', 'use-several-machines.md']
 const guides = readdirSync('docs/guides').filter(name => !linuxGuides.includes(name))
-export const portablePages: readonly string[] = ['README.md', quickStart, ...guides.map(name => `docs/guides/${name}`)]
+const portablePages: readonly string[] = ['README.md', quickStart, ...guides.map(name => `docs/guides/${name}`)]
 
 /** Adds one subtest for each page. */
-export async function runPages(
-  t: Test,
-  system: EmulatedSystem,
-  { pages = portablePages, skipped = [] }: { readonly pages?: readonly string[]; readonly skipped?: readonly SkippedCheck[] } = {}
-): Promise<void> {
-  for (const name of pages.filter(name => new RegExp(process.env.ONLY ?? '').test(name)))
+export async function runPages(t: Test, system: EmulatedSystem): Promise<void> {
+  for (const name of portablePages.filter(name => new RegExp(process.env.ONLY ?? '').test(name)))
     await t.test(`the commands in ${name} work`, { timeout: 0 }, async t => {
-      const isKept = (text: string): boolean => {
-        const skip = skipped.find(({ lines }) => lines.test(text))?.reason
-        if (skip !== undefined) t.pass(text, { skip })
-        return skip === undefined
-      }
       const text = readFileSync(name, 'utf8')
-      const blocks = [{ line: 0, lines: [installCommand], shown: [] }, ...blocksOf(name, text)].map(block => ({
-        ...block,
-        name,
-        lines: block.lines.filter(isKept).map(withoutWaitingForCtrlC),
-        shown: block.shown.map(({ lines }) => ({ lines: lines.filter(isKept) }))
-      }))
+      const blocks = [{ line: 0, lines: [installCommand], shown: [] }, ...blocksOf(name, text)]
+        .filter(({ lines }) => !repeatsEarlierBlock.test(lines.join('\n')))
+        .map(block => ({ ...block, name, lines: block.lines.map(withoutWaitingForCtrlC) }))
       const output = await runInProject(system, joinBlocks(blocks), filesToSave(text))
       const withUnixPaths = output.replace(/\.kabuki\\\S+/g, file => file.replaceAll('\\', '/'))
       checkBlockOutputs(t, blocks, withUnixPaths)

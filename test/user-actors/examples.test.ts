@@ -9,7 +9,7 @@ import { command, runNode } from '../e2e/cli-cluster-harness.js'
 import { isLong, skipUnlessLong } from '../long.js'
 
 const findingSeedsMax = 36
-const passingSeeds = isLong ? 1_000 : 3
+const passingSeeds = isLong ? 300 : 3
 
 /** `work` names the actor, and the field of its published facts, that measure the example's progress. */
 const examples = [

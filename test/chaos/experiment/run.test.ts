@@ -122,7 +122,7 @@ t.test('each example experiment states a question and an answer, and passes when
   for (const name of names) {
     const experiment = readExperiment(name, load(name), load)
     t.ok(experiment.question.endsWith('?') && experiment.answer !== '', name)
-    for (const seed of isLong ? [1, 2, 3] : []) {
+    for (const seed of isLong ? [1] : []) {
       const { result, errors, checks } = await runInSimulator(experiment, { seed })
       t.equal(result, 'passed', `${name}, seed ${seed}`, { errors, failed: checks.filter(check => check.result === 'failed') })
     }

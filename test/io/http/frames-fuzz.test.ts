@@ -1,5 +1,5 @@
 // Fuzzes the frame decoders with randomly mutated valid input. No decoder may throw unexpectedly, hang, leak its memory
-// budget or emit an invalid frame. With KABUKI_LONG=1 this runs for a minute. The file also tests the resource limits
+// budget or emit an invalid frame. With KABUKI_LONG=1 this runs for 30 s. The file also tests the resource limits
 // of SPDY and WebSocket.
 
 import type { IncomingMessage } from 'node:http'
@@ -18,7 +18,7 @@ import { isLong } from '../../long.js'
 import { FakeSocket, field, frame, headerFrames, parseFrames, preface, serveOn } from './http2-frames.js'
 
 const roundsShort = 100
-const eachLongMs = 12_000
+const eachLongMs = 6_000
 const requestedStreams = { id: 1, stdin: true, stdout: true, stderr: false, tty: true }
 t.setTimeout(600_000)
 

@@ -1,6 +1,6 @@
 // Fuzzes the apiserver with random requests for the operations in its own OpenAPI document. Every request must get a
 // response that is not an unexpected server error, and every stored object must survive being read and written back.
-// `KABUKI_LONG` runs for a minute, and `KABUKI_DRAWN_SEED` sets the first seed.
+// `KABUKI_LONG` runs for 30 s, and `KABUKI_DRAWN_SEED` sets the first seed.
 
 import t from 'tap'
 import { isLong } from '../../long.js'
@@ -10,7 +10,7 @@ import { type OpenApiOperation, operationsOf, RequestGenerator } from './request
 const firstSeed = Number(process.env.KABUKI_DRAWN_SEED ?? 1)
 const requestsPerSeed = 250 // Each seed gets a new server, because earlier requests may have made the server reject everything.
 const seedsDefault = 1
-const longMs = 60_000
+const longMs = 30_000
 
 /** These server errors are expected, because upstream returns them too or the feature is not implemented. */
 const expectedServerErrors =

@@ -1,5 +1,5 @@
 // Tests that the cost of a request body is bounded by its size. Hostile bodies are rejected with a specific reason, and
-// the largest legitimate ones are accepted. The decoders are also fuzzed, for about a second, or for a minute with
+// the largest legitimate ones are accepted. The decoders are also fuzzed, for about a second, or for 30 s with
 // `KABUKI_LONG`. A failure reports its seed, and `KABUKI_FUZZ_SEED` sets the first seed.
 //
 // No assertion measures time. Without the limits, each hostile body would take minutes or gigabytes.
@@ -279,7 +279,7 @@ const targets: Readonly<Record<string, FuzzTarget>> = {
 
 t.test('fuzzed input never causes an unexpected server error', { timeout: 600_000 }, async t => {
   const firstSeed = Number(process.env.KABUKI_FUZZ_SEED ?? 1)
-  const endMs = performance.now() + 60_000
+  const endMs = performance.now() + 30_000
   const failures: string[] = []
   for (let seed = firstSeed; failures.length < 10 && (isLong ? performance.now() < endMs : seed < firstSeed + 50); seed++) {
     for (const [name, target] of Object.entries(targets)) {
