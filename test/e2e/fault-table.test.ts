@@ -44,7 +44,7 @@ function createSubject(threads: RunningCluster): ClusterUnderTest {
 }
 
 // A row mostly waits for real time to pass, so several clusters take the rows from one queue.
-const clusterCount = 5
+const clusterCount = 2
 const queue = rows.values()
 t.jobs = clusterCount
 for (let at = 0; at < clusterCount; at++)

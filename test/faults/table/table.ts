@@ -44,6 +44,9 @@ function isInShortRun(row: FaultRow, caseIndex: number, count: number): boolean 
   return row.isCostly !== true && caseIndex === (rowIndex % 2 === 1 ? 0 : rowIndex % count)
 }
 
+/** The simulator tries every kind of target. On threads, where a case takes seconds, the rows take turns with all but the first. */
+const isInRunOnThreads = (row: FaultRow, caseIndex: number): boolean => caseIndex === 0 || (caseIndex + rows.indexOf(row)) % 4 === 0
+
 export async function runTable(t: Test, cluster: ClusterUnderTest, queue: Iterable<FaultRow> = rows): Promise<void> {
   // Wait until the cluster is ready, because any row may run first.
   await eventually(cluster, () => canRunPodOn(cluster, 'worker-3'), 60_000)
@@ -55,6 +58,7 @@ export async function runTable(t: Test, cluster: ClusterUnderTest, queue: Iterab
     for (const [caseIndex, [kind, buildCase]] of cases.entries()) {
       const title = `${titleOf(row)}: ${kind}`
       if (!isLong && !isInShortRun(row, caseIndex, cases.length)) continue
+      if (cluster.threads !== undefined && !(kind in dns) && !isInRunOnThreads(row, caseIndex)) continue
       if (!title.includes(process.env.ONLY ?? '')) continue
       const isTimed = caseIndex === 0 && row.healAction === undefined && row.isOnce !== true
       const failure = await runRow(cluster, row, await buildCase(cluster), isTimed, knownHealthy).catch((error: Error) => error.message)
