@@ -12,7 +12,7 @@ const byDesign = /^only in test:long$|^not chosen$|^this host cannot |lacks the 
 const { CI, KABUKI_MAY_SKIP } = process.env
 const isRequired = reason => Boolean(CI) && !(KABUKI_MAY_SKIP && new RegExp(KABUKI_MAY_SKIP).test(reason))
 
-const linesPerFailureMax = 40
+const linesPerFailureMax = process.env.KABUKI_LONG ? 400 : 40
 const failures = []
 const missing = new Set()
 const names = [] // The enclosing subtests, by depth.

@@ -10,17 +10,25 @@ interface Part {
   readonly files: RegExp
   /** Its files fill the machine, so nothing runs beside them. */
   readonly runsAlone?: true
+  /** Its files use no real time, so they run at a low priority beside the others. */
+  readonly isBackground?: true
 }
 
 export const parts: readonly Part[] = [
-  { name: 'seeds', files: /^(seed-search|runtime\/sim|store\/raft)\// },
-  { name: 'mutation', files: /^mutation\// },
+  { name: 'seeds', files: /^(seed-search|runtime\/sim|store\/raft)\//, isBackground: true },
+  { name: 'mutation', files: /^mutation\//, isBackground: true },
+  {
+    name: 'simulations',
+    files: /^(chaos\/|checkers\/|faults\/(?!stacking)|kubernetes\/controllers|dashboard\/playground\/election|user-actors\/benchmark)/,
+    isBackground: true
+  },
+  { name: 'install', files: /^e2e\/package-install/, isBackground: true },
   { name: 'planted', files: /^e2e\/planted/ },
   { name: 'explore-command', files: /^e2e\/explore-command/ },
   { name: 'explore', files: /^(e2e|docs)\/explore/ },
   { name: 'fault-table', files: /^e2e\/fault-table/ },
   { name: 'fault-effects', files: /^e2e\/fault-effects/ },
-  { name: 'chaos', files: /^(e2e\/(chaos|fault-impact)|docs\/chaos|chaos\/experiment)/ },
+  { name: 'chaos', files: /^(e2e\/(chaos|fault-impact)|docs\/chaos)/ },
   { name: 'faults', files: /^(faults\/|e2e\/(faults|api-faults|dns|pod-traffic|partition|link-fault-scope))/ },
   {
     name: 'containers',
@@ -39,7 +47,7 @@ export const parts: readonly Part[] = [
   { name: 'package', files: /^(docs\/|e2e\/package)/ },
   { name: 'windows', files: /^platforms\/windows/ },
   { name: 'macos', files: /^platforms\/macos/ },
-  { name: 'systemd', files: /^platforms\/systemd/ },
+  { name: 'systemd', files: /^platforms\/systemd/, isBackground: true },
   { name: 'other', files: /^/ }
 ]
 

@@ -23,7 +23,8 @@ export const longJobs: readonly Job[] = parts.flatMap(part =>
       command: [node, '.ci/report.mjs', `dist/test/${file}`],
       variables: longVariables,
       missing: usesClusterHarness(file) && noKubectl,
-      runsAlone: part.runsAlone
+      runsAlone: part.runsAlone,
+      isBackground: part.isBackground
     }))
 )
 

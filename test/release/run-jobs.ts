@@ -1,9 +1,12 @@
 // Runs jobs side by side. Many tests mostly wait, so another job starts whenever the processors have time to spare.
+//
+// Tests in real time give no verdict on a starved machine, so they never get all of it. Background jobs, which only
+// compute, use the rest at the lowest priority.
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import * as fs from 'node:fs'
-import { availableParallelism, cpus } from 'node:os'
+import { availableParallelism, cpus, setPriority } from 'node:os'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Attempt, judge, type NamedJob } from './results.js'
@@ -16,50 +19,70 @@ export interface Job extends NamedJob {
   readonly maySkip?: RegExp
   /** The job fills the machine by itself. */
   readonly runsAlone?: boolean
+  /** The job's result does not depend on how fast it runs. */
+  readonly isBackground?: boolean
 }
 
 export const jobTimeoutMs = 3_600_000
-/** Each running job gets one of nine port ranges (e2e/cli-cluster-harness.ts). */
-const slots = Array.from({ length: Math.min(9, 3 * availableParallelism()) }, (_, slot) => slot)
-const sampleMs = 4_000
-const idleCoresMin = 0.5
+/** Each running job gets one of nine port ranges (e2e/cli-cluster-harness.ts). The last two are for background jobs. */
+const slots = Array.from({ length: Math.min(7, 3 * availableParallelism()) }, (_, slot) => slot)
+const backgroundSlots = [7, 8]
+const sampleMs = 5_000
+const spareCoresMin = 0.9
+const lowestPriority = 19
+
+type Run = (job: Job, slot: number) => Promise<void>
 
 export async function runJobs(jobs: readonly Job[], logFolder: string, onEnd: (job: Job, attempt: Attempt) => void): Promise<void> {
-  const running = new Map<number, Promise<void>>()
+  const run: Run = async (job, slot) => onEnd(job, await runJob(job, slot, logFolder))
+  for (const job of jobs) if (job.missing) onEnd(job, { result: 'not run', seconds: 0, missing: [job.missing] })
+  const runnable = jobs.filter(job => !job.missing)
+  const background = runnable.filter(job => job.isBackground).values()
+  const runBackground = async (slot: number): Promise<void> => {
+    for (const job of background) await run(job, slot)
+  }
+  const foreground = runnable.filter(job => !job.isBackground && !job.runsAlone)
+  await Promise.all([runBackground(backgroundSlots[0]), runSideBySide(foreground, run).then(() => runBackground(backgroundSlots[1]))])
+  for (const job of runnable) if (job.runsAlone) await run(job, 0)
+}
+
+async function runSideBySide(jobs: readonly Job[], run: Run): Promise<void> {
+  const running = new Map<number, Promise<unknown>>()
   for (const job of jobs) {
-    if (job.missing) {
-      onEnd(job, { result: 'not run', seconds: 0, missing: [job.missing] })
-      continue
-    }
-    if (job.runsAlone) await Promise.all(running.values())
     while (running.size > 0) {
-      const idleCores = await measureIdleCores(Promise.all(running.values()))
-      if (idleCores >= idleCoresMin && running.size < slots.length) break
+      const spareCores = await measureSpareCores(Promise.all(running.values()))
+      if (spareCores >= spareCoresMin && running.size < slots.length) break
     }
     const slot = slots.find(slot => !running.has(slot)) as number
-    const ended = runJob(job, slot, logFolder).then(attempt => {
-      running.delete(slot)
-      onEnd(job, attempt)
-    })
-    running.set(slot, ended)
-    if (job.runsAlone) await ended
+    running.set(
+      slot,
+      run(job, slot).then(() => running.delete(slot))
+    )
   }
   await Promise.all(running.values())
 }
 
-async function measureIdleCores(allEnded: Promise<unknown>): Promise<number> {
-  const idleMs = (): number => cpus().reduce((sum, { times }) => sum + times.idle, 0)
-  const before = idleMs()
+async function measureSpareCores(allEnded: Promise<unknown>): Promise<number> {
+  const spareMs = (): number => cpus().reduce((sum, { times }) => sum + times.idle + times.nice, 0)
+  const before = spareMs()
   await Promise.race([sleep(sampleMs, undefined, { ref: false }), allEnded])
-  return (idleMs() - before) / sampleMs
+  return (spareMs() - before) / sampleMs
 }
 
-async function runJob({ name, command: [file, ...args], variables, maySkip }: Job, slot: number, logFolder: string): Promise<Attempt> {
+function lowerPriority(pid: number): void {
+  setPriority(pid, lowestPriority)
+  // Linux may divide the processors among sessions first. Such a session has a priority of its own.
+  fs.writeFile(`/proc/${pid}/autogroup`, String(lowestPriority), () => {})
+}
+
+async function runJob(job: Job, slot: number, logFolder: string): Promise<Attempt> {
+  const { name, command, variables, maySkip } = job
   const log = path.join(logFolder, `${name.replace(/\W+/g, '-')}.${Date.now().toString(36)}.log`)
   const output = fs.openSync(log, 'a')
   const startedMs = performance.now()
   const env = { ...process.env, TAP_JOB_ID: String(slot), ...variables }
-  const child = spawn(file, args, { env, stdio: ['ignore', output, output], detached: true })
+  const child = spawn(command[0], command.slice(1), { env, stdio: ['ignore', output, output], detached: true })
+  if (job.isBackground) lowerPriority(child.pid as number)
   const endGroup = (signal: NodeJS.Signals): void => {
     try {
       process.kill(-(child.pid as number), signal)
