@@ -9,7 +9,7 @@ import type { RunningCluster } from '../../lib/testing/index.js'
 import { type ApiResult, type ClusterUnderTest, clusterConfig } from '../faults/table/cluster-under-test.js'
 import { rows, runTable } from '../faults/table/table.js'
 import { skipUnlessLong } from '../long.js'
-import { portStart } from './cli-cluster-harness.js'
+import { command, portStart, runNode } from './cli-cluster-harness.js'
 
 const { startCluster } = (await import(new URL('../../bundle/index.js', import.meta.url).href)) as typeof import('../../lib/index.js')
 const skip = skipUnlessLong
@@ -39,6 +39,7 @@ function createSubject(threads: RunningCluster): ClusterUnderTest {
     nowMs: () => Date.now() + advancedMs,
     incarnations: async () =>
       new Map((await status()).actors.flatMap(actor => (actor.state === 'running' ? [[actor.address, actor.restarts]] : []))),
+    describe: async () => (await runNode([command, 'status', '--all', '--data-dir', threads.dataDir])).stdout,
     storeLeader: async () => (await status()).leaders.store
   }
 }

@@ -27,6 +27,8 @@ export interface ClusterUnderTest {
   storeLeader(): Promise<string | undefined>
   /** Returns the incarnation number of each running actor by address. It changes when the actor restarts. */
   incarnations(): Promise<ReadonlyMap<string, number>>
+  /** Describes the state of the cluster, to explain a failure. */
+  describe?(): Promise<unknown>
   /** A healthy component completes its work within this time. */
   readonly timeoutMs: number
   /** Exactly one of these two is set, for rows that inspect state which the API does not expose. */

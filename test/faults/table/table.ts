@@ -62,7 +62,7 @@ export async function runTable(t: Test, cluster: ClusterUnderTest, queue: Iterab
       if (!title.includes(process.env.ONLY ?? '')) continue
       const isTimed = caseIndex === 0 && row.healAction === undefined && row.isOnce !== true
       const failure = await runRow(cluster, row, await buildCase(cluster), isTimed, knownHealthy).catch((error: Error) => error.message)
-      t.equal(failure, undefined, title)
+      t.equal(failure, undefined, title, failure && { status: await cluster.describe?.() })
       await cleanUp(cluster)
     }
   }

@@ -21,7 +21,8 @@ async function linksWith({ simulated, threads }: ClusterUnderTest, effect: 'dupl
  */
 const isUnaffected = (effect: 'duplicate' | 'reorder') => async (cluster: ClusterUnderTest, victim: string) => {
   const links = await linksWith(cluster, effect)
-  if (!(await eventually(cluster, () => isWorking(cluster, victim), 60_000))) throw new Error(`${victim} does not work`)
+  const patient = { ...cluster, timeoutMs: 20_000 } // A reordered message is also late, and may have to be sent again.
+  if (!(await eventually(cluster, () => isWorking(patient, victim), 60_000))) throw new Error(`${victim} does not work`)
   return !links.includes(`${victim}>control-2`)
 }
 
