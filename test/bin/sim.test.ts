@@ -44,8 +44,8 @@ t.test('--faults expands `kill --power` to a power loss, and `cut` to three kind
 t.test('several seeds run in parallel and are summarized', async t => {
   const { status, stdout } = sim('--workload', 'watch', '--seeds', '4', '--twice', '2', '--for', '1s', '--jobs', '2')
   t.equal(status, 0)
-  t.match(stdout, /^4 seeds, .* of virtual time in .*: 1 on one core\)\n\nwatch: 4 seeds, \d+ operations/)
-  t.match(stdout, /\nexercised +election \d+/)
+  t.match(stdout, /^4 seeds, .* of virtual time in .*x real time per core\)\n\nwatch: 4 seeds, \d+ operations/)
+  t.match(stdout, /\nexercised +election \(\d+\)/)
   t.match(stdout, /\nNo guarantee was violated in 4 seeds/)
 })
 

@@ -8,7 +8,14 @@ const introduction = `# Commands and flags
 
 <!-- \`npm run docs\` generates this page. To change it, edit bin/ or test/docs/generate-command-reference.ts. -->
 
-This page lists every \`kabuki\` command and flag, including the flags that \`--help\` hides. If kabuki is installed in a project, run it as \`npx kabuki\`.
+This page lists every \`kabuki\` command and flag, including the flags that \`--help\` hides. If kabuki is installed in a project, run it as \`npx kabuki\`. For example:
+
+\`\`\`
+kabuki up --detach --nodes 5   # start a cluster in the background
+kabuki status -o json          # print its state as JSON
+kabuki down                    # stop it
+\`\`\`
+
 Write durations as \`500ms\`, \`30s\`, \`5m\` or \`1h30m\`. See also the [options of \`startCluster\`](start-cluster.md#options) and the [environment variables](annotations.md#environment-variables).`
 
 /** Most commands have these flags, so the page describes them once. */

@@ -135,9 +135,16 @@ t.test('the summary reports violations, undecided seeds, nondeterminism and cras
   t.notOk(hasSearchPassed(outcome))
   const text = formatSummary(outcome, [])
   t.match(text, /fails: kabuki sim --workload kv --seed 1\n {2}all is well\n {2}and 1 more/)
-  t.match(text, /fails: kabuki sim --workload kv --seed 2\n {2}undecided/)
+  t.match(text, /no verdict: kabuki sim --workload kv --seed 2\n {2}the search gave up/)
   t.match(text, /fails: kabuki sim --workload kv --seed 3\n {2}the same seed gives the same run/)
   t.match(text, /crashed: kabuki sim --workload kv --seed 4\n {4}Error: out of cheese/)
+  t.match(text, /Failed: 2 of 4 seeds violated a guarantee/, 'undecided and crashed seeds do not count as violations')
+})
+
+t.test('the summary of a run without a successful write says what to change, within 80 columns', async t => {
+  const text = formatSummary(await runSearch(batchOf(1), seed => resultOf(seed, { acknowledged: 0 })), [])
+  t.match(text, /because no write succeeded\n.*longer --for/)
+  t.notMatch(text, /.{81}/)
 })
 
 t.test('a failing seed is written to files, and each search is appended to the record file', async t => {
@@ -163,7 +170,10 @@ t.test('a failing seed is written to files, and each search is appended to the r
     files
   }
   const text = formatSummary(outcome, [report])
-  t.match(text, /shrunk in 12 runs: 1 faults, 2 clients, 1 watchers, 100 operations, 1h\n {2}kabuki sim --workload kv --seed 7 --for 1s/)
+  t.match(
+    text,
+    /shrunk in 12 runs to 1 fault, 2 clients, 1 watcher, 100 operations and 1h:\n {2}kabuki sim --workload kv --seed 7 --for 1s/
+  )
   t.match(text, /violated: all is well\n {4}it was not\nfaults \(numbered for --strikes\):\n {4}3: isolate at 2500 ms for 40 ms/)
   for (const file of files) t.match(text, `see ${file}`)
   const recordPath = path.join(directory, 'record.md')

@@ -140,7 +140,7 @@ t.test(
 t.test('a passing search reports its coverage, and says that it is not a proof', { timeout }, async t => {
   const { code, stdout } = await sim(writeSystemFile(announcer(true)), '--seeds', '30')
   t.equal(code, 0)
-  t.match(stdout, /\nNever ran in a\/sender: on\.unused\.\nThe search reached \d+ distinct states, /)
+  t.match(stdout, /\nHandlers that never ran in a\/sender: on\.unused\.\nThe search reached \d+ distinct states, /)
   t.match(stdout, /is not a proof.*\nNo invariant was violated in 30 seeds and 300 guided runs\.\n$/)
   t.strictSame(
     stdout

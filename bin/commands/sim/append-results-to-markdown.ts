@@ -7,7 +7,7 @@ import * as path from 'node:path'
 import { formatDuration } from '../../../lib/runtime/std/index.js'
 import { failureReasonsOf, formatRareEvent, hasSearchPassed, type SearchResult } from '../../../lib/seed-search/index.js'
 import { isFailing, replayCommandOf } from '../../../lib/workloads/index.js'
-import { coverageTables, type FailureReport, formatSpeedRatio } from './summary.js'
+import { countSeeds, coverageTables, type FailureReport, formatSpeedRatio } from './summary.js'
 
 const fileHeader = `# Search record
 
@@ -26,13 +26,13 @@ export function appendSearchRecord(
 
 function formatSection(searchResult: SearchResult, failureReports: readonly FailureReport[], nowMs: number, commit: string): string {
   const { lots: batches, virtualMs, processorMs, tookMs } = searchResult
-  const seeds = batches.reduce((sum, { results, crashed }) => sum + results.length + crashed.length, 0)
+  const seeds = batches.reduce((sum, { results, crashed }) => sum + countSeeds(results, crashed), 0)
   const hours = (virtualMs / 3_600_000).toFixed(1)
   const machine = `Node ${process.version.slice(1)}, ${arch()}, ${cpus().length} × ${cpus()[0]?.model.trim() ?? 'unknown'}`
   const lines = [
     `## ${new Date(nowMs).toISOString().slice(0, 16).replace('T', ' ')} UTC, ${commit}`,
     '',
-    `${seeds} seeds, ${hours} virtual hours in ${formatDuration(tookMs)} (processor time ${formatDuration(processorMs)}, ${formatSpeedRatio(searchResult)} on one core). ${machine}.`,
+    `${seeds} seeds, ${hours} virtual hours in ${formatDuration(tookMs)} (processor time ${formatDuration(processorMs)}, ${formatSpeedRatio(searchResult)}). ${machine}.`,
     `Seeds ${batches.map(({ lot: batch, results }) => `${results[0]?.seed ?? '-'} to ${results.at(-1)?.seed ?? '-'} of ${batch.workload}`).join(', ')}.`,
     '',
     hasSearchPassed(searchResult) ? 'Found: nothing.' : 'Found:',

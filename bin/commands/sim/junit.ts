@@ -6,7 +6,7 @@ import { type BatchResult, formatRareEvent, type SearchResult } from '../../../l
 import type { RunVerdict, SimCase } from '../../../lib/workloads/index.js'
 import { emptyJunitFile } from '../../format/clear-junit-file.js'
 import { describeError, withNpxPrefix } from '../../output.js'
-import type { FailureReport } from './summary.js'
+import { countSeeds, type FailureReport } from './summary.js'
 
 export interface SimOutcome {
   readonly searchResult: SearchResult<string, RunVerdict>
@@ -41,7 +41,7 @@ function casesOf(
     if (shrunk !== undefined) commands.push(`shrunk:${withNpxPrefix(` ${commandOf(shrunk)}`)}`)
     return { ...caseAttributes(`seed ${seed}`), result, message, text: [...commands, ...details].join('\n') }
   }
-  const missed = batch.seeds.length - results.length - crashed.length
+  const missed = batch.seeds.length - countSeeds(results, crashed)
   return [
     ...results.map(({ seed, violations, unknown }): TestCase => {
       const details = violations.map(({ guarantee, excerpt }) => `violated: ${guarantee}\n${excerpt}`)

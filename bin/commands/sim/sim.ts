@@ -155,7 +155,7 @@ function openTrace(file: string, batches: readonly SeedBatch[]): TraceFile {
   const [first] = batches as readonly [SeedBatch]
   const [seed = 0] = first.seeds
   if (batches.length > 1 || first.seeds.length > 1 || first.twice > 0)
-    throw new Error('--trace records a single run: choose one with --seed')
+    throw new Error('--trace records one run: omit --seeds, --twice and --workload all')
   return new TraceFile(file, replayCommandOf({ workload: first.workload, seed, options: first.options }))
 }
 

@@ -136,7 +136,9 @@ function guidedRunsOf(system: LoadedSystem, { seeds, options: runOptions }: Seed
     return replayFlag === undefined && canTargetEvents && seeds.length > 1 ? guidedRunsPerSeedDefault * seeds.length : 0
   if (options.search > 0 && replayFlag !== undefined) throw new Error(`--search chooses its own runs: use it without --${replayFlag}`)
   if (options.search > 0 && !canTargetEvents)
-    throw new Error('--search needs one of the faults kill, pause, cut, lose, duplicate and reorder')
+    throw new Error(
+      '--search needs one of the faults kill, pause, cut, lose, duplicate and reorder: add one to --faults or to the file’s `faults`'
+    )
   return options.search
 }
 
@@ -145,7 +147,7 @@ function planBatch(file: string, options: SimOptions, isSpecified: (option: stri
     if (isSpecified(name)) throw new Error(`--${name} only applies to built-in workloads, not to ${file}: ${reason}`)
   const { seed, for: forMs, strikes, steps, trace, twice } = options
   const { seeds = ['seed', 'strikes', 'steps', 'trace'].some(isSpecified) ? 1 : seedsDefault } = options
-  if (trace !== undefined && (seeds > 1 || twice > 0)) throw new Error('--trace records a single run: choose one with --seed')
+  if (trace !== undefined && (seeds > 1 || twice > 0)) throw new Error('--trace records one run: omit --seeds and --twice')
   if (steps === '') throw new Error('--steps is empty: copy the steps from a report, or leave the flag out')
   if (seed + seeds - 1 > seedMax) throw new Error(`the highest seed is ${seedMax}: start with a smaller --seed`)
   if (forMs !== undefined && (forMs < forMsMin || forMs > durationMsMax))

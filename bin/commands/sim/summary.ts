@@ -3,12 +3,13 @@
 import { countViolations } from '../../../lib/checkers/index.js'
 import { quoteShellArg } from '../../../lib/cluster/index.js'
 import { formatLink } from '../../../lib/dashboard/playground/index.js'
-import { firstLines, formatDuration, formatWrappedList } from '../../../lib/runtime/std/index.js'
+import { firstLines, formatCount, formatDuration, formatWrappedList, wrapText } from '../../../lib/runtime/std/index.js'
 import {
   type BatchResult,
   failureReasonsOf,
   formatRareEvent,
   hasSearchPassed,
+  nothingCheckedMessage,
   type SearchResult,
   type ShrinkResult,
   shareOf
@@ -29,13 +30,13 @@ export interface FailureReport<Name extends string = WorkloadName, Result = Seed
 }
 
 export const formatSpeedRatio = ({ virtualMs, processorMs }: SearchResult): string =>
-  `${(virtualMs / Math.max(1, processorMs)).toFixed(1)} : 1`
+  `${(virtualMs / Math.max(1, processorMs)).toFixed(1)}x real time per core`
 
 export function formatSummary(searchResult: SearchResult, failureReports: readonly FailureReport[]): string {
   const { lots: batches, virtualMs, tookMs } = searchResult
-  const count = batches.reduce((sum, { results, crashed }) => sum + results.length + crashed.length, 0)
+  const count = batches.reduce((sum, { results, crashed }) => sum + countSeeds(results, crashed), 0)
   const lines = [
-    `${seedsText(count)}, ${formatDuration(virtualMs)} of virtual time in ${formatDuration(tookMs)} (${formatSpeedRatio(searchResult)} on one core)`
+    `${seedsText(count)}, ${formatDuration(virtualMs)} of virtual time in ${formatDuration(tookMs)} (${formatSpeedRatio(searchResult)})`
   ]
   for (const batch of batches) lines.push('', ...batchLines(batch))
   for (const report of failureReports) lines.push('', ...failureReportLines(report))
@@ -50,18 +51,25 @@ export function formatSummary(searchResult: SearchResult, failureReports: readon
 
 function verdictLines(searchResult: SearchResult, count: number): string[] {
   const { lots: batches } = searchResult
-  const failing = batches.reduce((sum, { results, crashed }) => sum + results.filter(isFailing).length + crashed.length, 0)
+  const failing = batches.reduce((sum, { results, crashed }) => sum + countSeeds(results.filter(isFailing), crashed), 0)
   const kinds = new Set(
     batches.flatMap(({ results }) => results.flatMap(({ inflicted }) => Object.keys(inflicted).filter(kind => inflicted[kind] !== 0)))
   )
   const faultsText = kinds.size === 0 ? 'without faults' : `under ${kinds.size} kind${kinds.size === 1 ? '' : 's'} of fault`
   if (hasSearchPassed(searchResult)) return [`No guarantee was violated in ${seedsText(count)}, ${faultsText}.`]
   if (count === 0) return ['No verdict: no seed finished.']
-  if (failing === 0) return [`Failed: no guarantee was violated in ${seedsText(count)}, but coverage was too low.`]
-  if (batches.every(({ results }) => results.every(({ violations }) => violations.length === 0)))
-    return [`No verdict in ${failing} of ${seedsText(count)}, ${faultsText}.`]
-  return [`Failed: ${failing} of ${seedsText(count)} violated a guarantee, ${faultsText}.`]
+  if (failing === 0)
+    return [
+      `Failed: no guarantee was violated in ${seedsText(count)}, but coverage was too low.`,
+      'To reach the events marked "too rare", try a longer --for or more --seeds.'
+    ]
+  const violating = batches.flatMap(({ results }) => results).filter(({ violations }) => violations.length > 0).length
+  if (violating === 0) return [`No verdict in ${failing} of ${seedsText(count)}, ${faultsText}.`]
+  return [`Failed: ${violating} of ${seedsText(count)} violated a guarantee, ${faultsText}.`]
 }
+
+/** With `--twice`, a seed can crash in both of its runs, or have both a result and a crash. */
+export const countSeeds = (...runs: (readonly { readonly seed: number }[])[]): number => new Set(runs.flat().map(({ seed }) => seed)).size
 
 export const seedsText = (count: number): string => `${count} seed${count === 1 ? '' : 's'}`
 
@@ -91,10 +99,10 @@ function batchLines({ lot: batch, results, crashed, rare }: BatchResult): string
   if (results.length === 1 && results[0] !== undefined) lines.push(...seedDetailLines(results[0]))
   for (const name of rare) lines.push(formatRareEvent(name))
   const failing = results.filter(isFailing)
-  for (const { seed, ...result } of failing.slice(0, failingShownMax)) {
+  for (const result of failing.slice(0, failingShownMax)) {
     lines.push(
-      `fails: ${replayCommandOf({ workload, seed, options })}`,
-      ...firstLines(failureReasonsOf({ seed, ...result }), 1).map(violated => `  ${violated}`)
+      `${result.violations.length > 0 ? 'fails' : 'no verdict'}: ${replayCommandOf({ workload, seed: result.seed, options })}`,
+      ...reasonLines(result).map(reason => wrapText(reason, width - 2).replace(/^/gm, '  '))
     )
   }
   if (failing.length > failingShownMax) lines.push(`and ${failing.length - failingShownMax} more`)
@@ -102,9 +110,20 @@ function batchLines({ lot: batch, results, crashed, rare }: BatchResult): string
   return lines
 }
 
+function reasonLines(result: SeedResponse): readonly string[] {
+  const { violations, unknown } = result
+  if (violations.length > 0 || unknown === undefined) return firstLines(failureReasonsOf(result), 1)
+  return unknown === nothingCheckedMessage ? [unknown, 'Try a longer --for, or fewer --faults.'] : [unknown]
+}
+
 function batchHeading({ lot: batch, results }: BatchResult): string {
   const sum = (name: 'operations' | 'acknowledged' | 'inDoubt'): number => results.reduce((all, result) => all + result[name], 0)
-  return `${batch.workload}: ${seedsText(results.length)}, ${sum('operations')} operations, ${sum('acknowledged')} writes acknowledged, ${sum('inDoubt')} in doubt`
+  const writes = [`${formatCount(sum('acknowledged'), 'write')} acknowledged`, `${sum('inDoubt')} with unknown outcome`]
+  return formatWrappedList(
+    `${batch.workload}: `,
+    [seedsText(results.length), formatCount(sum('operations'), 'operation'), ...writes],
+    width
+  )
 }
 
 function coverageSummary({ lot: batch, results }: BatchResult): string[] {
@@ -112,7 +131,7 @@ function coverageSummary({ lot: batch, results }: BatchResult): string[] {
   const formatCounts = (names: readonly string[], select: (result: SeedResponse) => Readonly<Record<string, number>>): string[] =>
     names.flatMap(name => {
       const times = results.reduce((sum, result) => sum + (select(result)[name] ?? 0), 0)
-      return times === 0 ? [] : [`${name} ${times}`]
+      return times === 0 ? [] : [`${name} (${times})`]
     })
   const [eventCounts, faultCounts] = [formatCounts(events, result => result.events), formatCounts(faults, result => result.inflicted)]
   return [
@@ -143,28 +162,33 @@ export function coverageTables(searchResult: BatchResult): string[] {
 }
 
 const seedDetailLines = ({ troubles, recoveredMs, traceHash }: SeedResponse): string[] => [
-  formatWrappedList('faults     ', troubles.length === 0 ? ['none'] : troubles, width),
-  `recovered in ${formatDuration(recoveredMs)}; trace ${traceHash}`
+  formatWrappedList('enabled    ', troubles.length === 0 ? ['no faults'] : troubles, width),
+  `recovered in ${formatDuration(recoveredMs)} after the faults ended; trace ${traceHash}`
 ]
 
 function failureReportLines({ original, shrunk, files }: FailureReport): string[] {
   const { finalResult, runs, isDone } = shrunk
-  const violated = failureReasonsOf(finalResult)[0] ?? 'nothing, when the seed ran again'
+  const violated = failureReasonsOf(finalResult)[0]
   const excerpts = finalResult.violations.filter(({ guarantee }) => guarantee === violated).map(({ excerpt }) => excerpt)
   const shortest = excerpts.sort((a, b) => a.length - b.length)[0] ?? finalResult.unknown ?? ''
   return [
     `${replayCommandOf(original)}`,
-    `shrunk in ${runs} runs${isDone ? '' : ' (--shrink allows more)'}: ${sizeOf(finalResult)}`,
+    wrapText(`shrunk in ${formatCount(runs, 'run')} to ${sizeOf(finalResult)}${isDone ? '' : ' (raise --shrink to go further)'}:`, width),
     `  ${replayCommandOf(shrunk.case)}`,
-    `violated: ${violated}${finalResult.violations.length > 1 ? ` (1 of ${countViolations(finalResult.violations)} violations)` : ''}`,
+    wrapText(outcomeOf(finalResult), width),
     indent(shortest),
     ...(finalResult.strikes.length === 0 ? [] : ['faults (numbered for --strikes):', ...strikeLines(finalResult)]),
     ...files.map(file => `see ${file}`)
   ]
 }
 
+function outcomeOf({ violations, unknown }: SeedResponse): string {
+  if (violations[0] === undefined) return unknown === undefined ? 'The seed passed when it ran again.' : 'no verdict:'
+  return `violated: ${violations[0].guarantee}${violations.length > 1 ? ` (1 of ${countViolations(violations)} violations)` : ''}`
+}
+
 const sizeOf = ({ strikes, clients, watchers, operations, virtualMs }: SeedResponse): string =>
-  `${strikes.length} faults, ${clients} clients, ${watchers} watchers, ${operations} operations, ${formatDuration(virtualMs)}`
+  `${formatCount(strikes.length, 'fault')}, ${formatCount(clients, 'client')}, ${formatCount(watchers, 'watcher')}, ${formatCount(operations, 'operation')} and ${formatDuration(virtualMs)}`
 
 function strikeLines({ strikes }: SeedResponse): string[] {
   const lines = strikes.slice(0, strikesShownMax).map(({ number, atMs, kind, faults, lastsMs }) => {

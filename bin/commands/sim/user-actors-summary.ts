@@ -11,7 +11,7 @@ import { isFailing, replayFlagsOf, type SimCase } from '../../../lib/workloads/i
 import { failureLines, type LogLine, timelineLines } from '../../format/user-actors-failure.js'
 import { withNpxPrefix } from '../../output.js'
 import type { GuidedSearchReport } from './find-bugs-in-user-actors.js'
-import { type FailureReport, seedsText } from './summary.js'
+import { countSeeds, type FailureReport, seedsText } from './summary.js'
 import { coverageLines, type SearchCoverage, searchLine } from './user-actors-coverage.js'
 
 export type SystemSearchResult = SearchResult<string, SystemSeedResult>
@@ -27,6 +27,8 @@ interface ReplayCommands {
 
 /** How many log lines to show before a failure, when many seeds ran and when only one ran. */
 const logsShownMax = { many: 8, alone: 200 }
+
+const nondeterminismHint = 'The system is not deterministic. Look for data kept outside the actors’ state.'
 
 /** The playground link opens at the moment of the failure, if there is one. */
 export function replayCommandsOf(seedCase: SimCase<string>, result?: SystemSeedResult): ReplayCommands {
@@ -53,7 +55,7 @@ export function formatSystemSummary(
   const { search } = coverage
   const outcome = searchResult.lots[0] as BatchResult<string, SystemSeedResult>
   const { lot: batch, results, crashed } = outcome
-  const count = results.length + crashed.length
+  const count = countSeeds(results, crashed)
   const sum = (select: (result: SystemSeedResult) => number): number => results.reduce((all, result) => all + select(result), 0)
   const [faults, operations] = [sum(countFaults), sum(outcome => outcome.operations)]
   const activity = `${formatCount(faults, 'fault')}${operations === 0 ? '' : `, ${formatCount(operations, 'operation')}`}`
@@ -93,9 +95,11 @@ export const formatFailureReport = (report: SystemFailureReport, seeds: number):
 
 function failureReportLines(report: SystemFailureReport, logsMax: number): string[] {
   const { original, shrunk, failure, strikes } = report
-  if (failure === undefined) return [`Seed ${original.seed} failed, but passed when it ran again: the system is not deterministic.`]
+  if (failure === undefined) return [`Seed ${original.seed} failed, but passed when it ran again.`, nondeterminismHint]
   const isSmaller = JSON.stringify(shrunk.case) !== JSON.stringify(original)
-  const shrinkNote = isSmaller ? `, shrunk in ${formatCount(shrunk.runs, 'run')}${shrunk.isDone ? '' : ' (--shrink allows more)'}` : ''
+  const shrinkNote = isSmaller
+    ? `, shrunk in ${formatCount(shrunk.runs, 'run')}${shrunk.isDone ? '' : ' (raise --shrink to go further)'}`
+    : ''
   return [
     `Seed ${original.seed} fails${shrinkNote}:`,
     ...failureLines(failure, strikes, logsOf(shrunk.finalResult, logsMax), report.story),
@@ -106,10 +110,9 @@ function failureReportLines(report: SystemFailureReport, logsMax: number): strin
 
 function guidedLines(report: SystemFailureReport): string[] {
   const { shrunk, failure, strikes, story } = report
-  if (failure === undefined)
-    return ['A guided run failed, but passed when it ran again: the system is not deterministic.', ...commandLines(report)]
+  if (failure === undefined) return ['A guided run failed, but passed when it ran again.', nondeterminismHint, ...commandLines(report)]
   const shrinkNote =
-    shrunk.runs === 0 ? '' : `, shrunk in ${formatCount(shrunk.runs, 'run')}${shrunk.isDone ? '' : ' (--shrink allows more)'}`
+    shrunk.runs === 0 ? '' : `, shrunk in ${formatCount(shrunk.runs, 'run')}${shrunk.isDone ? '' : ' (raise --shrink to go further)'}`
   return [
     `A guided run fails${shrinkNote}:`,
     ...failureLines(failure, strikes, logsOf(shrunk.finalResult, logsShownMax.many), story),
@@ -122,8 +125,16 @@ function guidedLines(report: SystemFailureReport): string[] {
 function missedLines({ stepsMissed }: SystemSeedResult): string[] {
   if (stepsMissed === undefined) return []
   const missed =
-    stepsMissed === 0 ? [] : [`${formatCount(stepsMissed, 'step')} never met ${stepsMissed === 1 ? 'its event' : 'their events'}.`]
-  return [...missed, 'Steps hit other events once the code changes. To check a fix, search again.']
+    stepsMissed === 0
+      ? []
+      : [
+          `${formatCount(stepsMissed, 'step')} of --steps injected no fault, because ${stepsMissed === 1 ? 'its event' : 'their events'} never happened.`
+        ]
+  return [
+    ...missed,
+    'If you changed the code, --steps may no longer hit the same moments.',
+    'To check a fix, search again without --seed, --strikes and --steps.'
+  ]
 }
 
 function logsOf({ logs = [], failure }: SystemSeedResult, linesMax: number): LogLine[] {
@@ -150,7 +161,7 @@ function inconclusiveLines({ lot: batch, results, crashed }: BatchResult<string,
   return [
     ...(first === undefined ? [] : ['', `Undecided in ${seedsText(unknown.length)}: ${first.unknown}.`]),
     ...(first === undefined || unknown.length === results.length ? [] : [repeat(first.seed)]),
-    ...(differing === undefined ? [] : ['', `Seed ${differing.seed} gave two different runs: the system is not deterministic.`]),
+    ...(differing === undefined ? [] : ['', `Seed ${differing.seed} gave two different runs.`, nondeterminismHint]),
     ...(crash === undefined ? [] : ['', `Seed ${crash.seed} has no verdict: ${crash.error.split('\n')[0]}`, repeat(crash.seed)])
   ]
 }
@@ -160,12 +171,12 @@ function verdictOf(
   { lot: batch, results, crashed }: BatchResult<string, SystemSeedResult>,
   search: GuidedSearchReport | undefined
 ): string {
-  const count = results.length + crashed.length
+  const count = countSeeds(results, crashed)
   const isEarly = count < batch.seeds.length || (search !== undefined && search.runs < search.runsPlanned)
   const planned = `${batch.seeds.length} seeds${search === undefined ? '' : ` and ${search.runsPlanned} guided runs`}`
   const stopped = isEarly ? `${search === undefined ? ' ' : '\n'}The search stopped early; ${planned} were planned.` : ''
   if (!hasSearchPassed(searchResult))
-    return `${search?.told !== undefined || results.some(({ violations }) => violations.length > 0) ? 'Failed' : 'No verdict'}: ${results.filter(isFailing).length + crashed.length} of ${seedsText(count)} did not pass.${stopped}`
+    return `${search?.told !== undefined || results.some(({ violations }) => violations.length > 0) ? 'Failed' : 'No verdict'}: ${countSeeds(results.filter(isFailing), crashed)} of ${seedsText(count)} did not pass.${stopped}`
   if (search?.told !== undefined) return `Failed: ${seedsText(count)} passed, but guided run ${search.runs} did not.`
   return `No invariant was violated in ${seedsText(count)}${search === undefined ? '' : ` and ${formatCount(search.runs, 'guided run')}`}.${stopped}`
 }
