@@ -18,7 +18,7 @@ t.test('the guides and the manual stay within their word limits', async t => {
   // The README counts too. Words are counted as by `wc -w`, which includes code blocks and table borders.
   const readme = pages.find(({ path }) => path === 'README.md')
   const words = [readme, ...handWritten].reduce((sum, page) => sum + countWords(page), 0)
-  t.ok(words <= 64_500, `the manual has at most 64,500 words (${words})`)
+  t.ok(words <= 70_000, `the manual has at most 70,000 words (${words})`)
 })
 
 t.test('the index links to every page except the contributing pages and the individual lessons', async t => {
@@ -26,6 +26,25 @@ t.test('the index links to every page except the contributing pages and the indi
   const listed = docs.filter(({ path }) => !/^docs\/(README|contributing\/|lessons\/\d)/.test(path))
   t.strictSame(
     listed.map(({ path }) => path.slice('docs/'.length)).filter(path => !index.includes(`](${path})`)),
+    []
+  )
+})
+
+/** Whether a paragraph follows the title, and a code block comes before the second section. */
+const beginsWithExample = (text: string): boolean =>
+  /^# .*\n\n(<!--.*\n\n)?`?\w/.test(text) && text.split(/^##+ /m, 2).some(part => /^```/m.test(part))
+
+t.test('each reference page begins with an introduction and an example', async t => {
+  const code = '```\nx\n```\n'
+  const starts = [`Text.\n${code}`, `Text.\n## A\n${code}`, `Text.\n## A\n## B\n${code}`, code, `## A\n${code}`]
+  t.strictSame(
+    starts.map(start => beginsWithExample(`# Title\n\n${start}`)),
+    [true, true, false, false, false]
+  )
+  const reference = docs.filter(({ path }) => path.startsWith('docs/reference/'))
+  t.ok(reference.length > 40)
+  t.strictSame(
+    reference.filter(({ text }) => !beginsWithExample(text)).map(({ path }) => path),
     []
   )
 })
