@@ -114,8 +114,9 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, ApiserverState, Ser
     *open(_ctx, { server: { recorder } }) {
       return { requests: recorder === undefined ? [] : yield* recorder.listOpenRequests() }
     },
-    setFaults(_ctx, { server }, { faults }) {
+    *setFaults(_ctx, { server }, { faults }) {
       server.setFaults(faults)
+      yield* server.awaitWatchFaults()
       return {}
     },
     reveal: (ctx, { server }, values) =>

@@ -5,7 +5,7 @@
 // disconnects.
 
 import { type HttpRequest, httpPort } from '../../io/http/index.js'
-import { type Flow, type FlowHandle, failIndefinitely, type HandlerContext, type Rejection } from '../../runtime/actor/index.js'
+import { type Flow, type FlowHandle, failIndefinitely, type HandlerContext, type Rejection, sleep } from '../../runtime/actor/index.js'
 import type { ApiRequest, ApiResponse } from '../client/index.js'
 import { customResourceDefinitionKind, eventKind, type Kind } from '../kinds/index.js'
 import { errors } from '../object/index.js'
@@ -49,6 +49,7 @@ const requestTimeoutMs = 60_000
 /** The limit on concurrent HTTP requests, including watches. */
 const requestsMax = 32_768
 const bookmarkEveryMs = 60_000
+const watchFaultPollMs = 5
 
 type WatchHandlerContext = HandlerContext<ServerProtocol, ServerTimer, ReturnType<ServerProtocol['watch']>>
 
@@ -65,6 +66,7 @@ export class ApiServer {
   readonly #loaded: StartupState = { isBootstrapped: false, hasRoles: false, protobuf: undefined }
   readonly #chain: FilterChain
   readonly #watches = new OpenWatches()
+  #watchFaultFlows: FlowHandle[] = []
   #rules: readonly ApiRule[] = []
   #environment: BootstrapEnvironment | undefined
   #lease: { readonly leases: ServerLeases; readonly renewal: FlowHandle } | undefined
@@ -252,8 +254,14 @@ export class ApiServer {
     this.#watches.filter = faults && (watch => applyWatchFaults(ctx, faults, faults.rules, watch))
     for (const watch of added.length === 0 ? [] : [...this.#watches.all]) {
       const faultFlow = watch.isClosed ? undefined : applyWatchFaults(ctx, faults as ApiFaults, added, watch)
-      if (faultFlow !== undefined) ctx.run(faultFlow)
+      if (faultFlow !== undefined) this.#watchFaultFlows.push(ctx.run(faultFlow))
     }
+  }
+
+  /** Waits until the rules have been applied to the open watches, which deliver events until the rule counter has replied. */
+  *awaitWatchFaults(): Flow<void> {
+    while (this.#watchFaultFlows.some(({ done }) => !done)) yield* sleep('real', watchFaultPollMs)
+    this.#watchFaultFlows = []
   }
 
   // Time --------------------------------------------------------------------------------------------

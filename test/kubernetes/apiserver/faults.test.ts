@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { RuleCounter, ruleCounterAddress } from '../../../lib/faults/index.js'
 import type { ApiRule } from '../../../lib/kubernetes/apiserver/index.js'
+import { ask } from '../../../lib/runtime/actor/index.js'
 import { TestCluster, type TestWatch } from './fixture-cluster.js'
 import { requestOverHttps } from './fixture-send-https-request.js'
 
@@ -258,6 +259,30 @@ t.test('the `hold` fault withholds watch events, and `release` delivers all of t
   await until('the released watches receive all events', () => early.events.length + later.events.length === 6)
   for (const each of [early, later]) t.strictSame([each.types, each.ended], [['ADDED w1', 'ADDED w2', 'ADDED w3'], undefined])
   await close(early, later, unaffected)
+})
+
+t.test('a server confirms a rule only once it has applied the rule to the open watches', async t => {
+  const { host } = cluster
+  const watch = await watchFromNow()
+  const rules = [{ id: 'slow', effect: { is: 'watch', how: 'hold' } }]
+  await tell('enforce', { rules, apiservers: [] })
+  host.dispatcher.setPaused(ruleCounterAddress, true)
+  let confirmations = 0
+  function* notify() {
+    yield* ask('control-0/apiserver', 60_000, 'setFaults', { faults: { rules, counter: ruleCounterAddress } })
+    confirmations++
+  }
+  // Both the counter and the server's supervisor send the rules.
+  host.start('root/notifier', { name: 'notifier', init: ctx => [ctx.run(notify()), ctx.run(notify())], on: {} })
+  await cluster.settle()
+  t.equal(confirmations, 0)
+  host.dispatcher.setPaused(ruleCounterAddress, false)
+  host.scheduleDrain()
+  await until('the server confirms the rule', () => confirmations === 2)
+  await store('confirmed')
+  await cluster.settle()
+  t.strictSame(watch.types, [])
+  await close(watch)
 })
 
 t.test('with overlapping `hold` faults, watch events are withheld until the last fault ends', async t => {
