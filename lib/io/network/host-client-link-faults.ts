@@ -2,14 +2,14 @@
 //
 // The cluster does not open these connections, so the server side delays their data. Host programs connect from
 // 127.0.0.1. While any fault is active, clients inside the cluster that have no address of their own use
-// `internalClientAddress` instead, because they apply faults themselves.
+// `internalClientAddress` instead, because they apply faults themselves. Their UDP sockets always use it.
 
 import { subscribe } from 'node:diagnostics_channel'
 import type * as net from 'node:net'
 import { isMainThread } from 'node:worker_threads'
 import { type LinkCondition, outside } from '../../runtime/actor/index.js'
-import { type FaultBypass, isGateway } from '../sockets/index.js'
-import { type AddressTable, loopback } from './address-table.js'
+import { type FaultBypass, isGateway, type SocketAddress } from '../sockets/index.js'
+import { type AddressTable, loopback, type SocketEnds } from './address-table.js'
 import { bypassName } from './link-fault-lookup.js'
 import { applyFaultsToAccepted, dropsAllTraffic, type RouteConditions } from './link-faults.js'
 import type { Network } from './network.js'
@@ -17,6 +17,12 @@ import type { Network } from './network.js'
 /** Whether the host can connect to a pod at this address. */
 export const isLoopbackPod = (addresses: AddressTable, address: string): boolean =>
   !addresses.isRouted && address !== loopback && !isGateway(address) && addresses.machineOf(address) !== undefined
+
+/** Returns the faults between a datagram's sender and the pod that received it, if the sender is a host program. */
+export function hostDatagramRoute({ addresses, routes }: Network, ends: SocketEnds, to: SocketAddress): RouteConditions | undefined {
+  const isFromHost = routes.hasFaults && addresses.remoteAddressOf(ends, 'UDP') === loopback && isLoopbackPod(addresses, to.address)
+  return isFromHost ? routes.to(to, undefined, outside) : undefined
+}
 
 let isWatching = false
 

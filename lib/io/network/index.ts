@@ -7,6 +7,7 @@ export { bind, type TryBind } from './bind.js'
 export { afterPartition, synTimeoutMs } from './connect-during-partition.js'
 export { publishExternalMachines } from './external-machines-with-link-faults.js'
 export { octetFirst, octetLast } from './host-addresses.js'
+export { hostDatagramRoute } from './host-client-link-faults.js'
 export { connectionOptionsFor, type ExposedListener, serveOnHost } from './host-exposure.js'
 export { type ClaimedPort, claimProgramPort, holdUdpPort, isPortFree } from './host-port-reservations.js'
 export {

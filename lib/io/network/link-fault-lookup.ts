@@ -2,10 +2,10 @@
 //
 // The address of a Service or an Ingress is not an end of any link. Its proxy applies the faults between the client and the endpoint.
 
-import { conditionBetween, type LinkEnd, outside, worstCondition } from '../../runtime/actor/index.js'
+import { addConditions, conditionBetween, type LinkEnd, outside, worstCondition } from '../../runtime/actor/index.js'
 import { joinHostPort, parseIp } from '../../runtime/std/index.js'
 import { linkConditionsOf, noFaults, type PortServices } from '../../runtime/threads/index.js'
-import { type Destination, noPodTraffic, type PodTraffic } from '../sockets/index.js'
+import { type Destination, isGateway, noPodTraffic, type PodTraffic } from '../sockets/index.js'
 import type { AddressTable } from './address-table.js'
 import { findExternalMachine } from './external-machines-with-link-faults.js'
 import { isInClaimableRange, isLocalhost } from './host-addresses.js'
@@ -65,8 +65,12 @@ export class Routes {
     const { client, listener } = to.via
     // A client inside the cluster has applied the faults of its own link to the listener.
     const entry = this.#endAt(client) === undefined && this.#hop(listener, undefined, machine)
-    const hops = [this.#hop(to, client, machine), this.#hop(to, listener.address, undefined), entry || undefined]
-    return hops.reduce(worstRoute, direct)
+    // Only a node's address is a hop of its own. The other routes overlap, so their faults count once.
+    const joinHops = isGateway(listener.address) && this.#endAt(to.address) !== undefined ? addRoutes : worstRoute
+    return [this.#hop(to, client, machine), joinHops(entry || undefined, this.#hop(to, listener.address, undefined))].reduce(
+      worstRoute,
+      direct
+    )
   }
 
   /** Returns the route from a server on `machine` to a client, if the client is on a real node. */
@@ -116,5 +120,10 @@ export class Routes {
   }
 }
 
-const worstRoute = (first: RouteConditions | undefined, second: RouteConditions | undefined): RouteConditions | undefined =>
-  first && second ? { out: worstCondition(first.out, second.out), back: worstCondition(first.back, second.back) } : (first ?? second)
+const combineRoutes =
+  (combine: typeof worstCondition) =>
+  (first: RouteConditions | undefined, second: RouteConditions | undefined): RouteConditions | undefined =>
+    first && second ? { out: combine(first.out, second.out), back: combine(first.back, second.back) } : (first ?? second)
+
+const worstRoute = combineRoutes(worstCondition)
+const addRoutes = combineRoutes(addConditions)

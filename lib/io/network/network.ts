@@ -112,7 +112,7 @@ export class Network {
       return this.#resolveRemoteTarget(host, port, from, allowsHost)
     const server = addresses.isConfined ? addresses.twinOf(to.address) : host
     const defaultSource =
-      transport === 'TCP' && this.routes.hasFaults && isLoopbackPod(addresses, server) ? internalClientAddress : undefined
+      (transport === 'UDP' || this.routes.hasFaults) && isLoopbackPod(addresses, server) ? internalClientAddress : undefined
     const localAddress = net.isIPv6(host) ? undefined : (this.localAddress(from, host) ?? defaultSource)
     if (localAddress === undefined) return { host, port }
     if (!addresses.isConfined) return { host, port, localAddress }

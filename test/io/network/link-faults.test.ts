@@ -8,10 +8,12 @@ import * as net from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
-import { Network, publishServerMachines } from '../../../lib/io/network/index.js'
+import { Network, publishServerMachines, trafficName } from '../../../lib/io/network/index.js'
 import { loadSockets } from '../../../lib/io/sockets/node/port.js'
 import type { LinkCondition } from '../../../lib/runtime/actor/index.js'
+import { outside } from '../../../lib/runtime/actor/index.js'
 import { networkFaultsOf } from '../../../lib/runtime/threads/index.js'
+import { skipUnlessLoopbackRange } from '../../prerequisites.js'
 import { PortHarness } from '../port-harness.js'
 
 const limitMs = 60_000
@@ -146,4 +148,42 @@ t.test('a client connects through the proxy only if the endpoint accepts', async
     const request = { ...service, scheme, method: 'GET', path: '/', headers: {}, bodyBytesMax: 1 }
     t.hasStrict(await port.ask('fetch', request), { error: { code: 'ECONNREFUSED' } }, scheme)
   }
+})
+
+async function setUpNodes(t: Test) {
+  const port = await PortHarness.start('sockets', loadSockets, {})
+  t.teardown(() => port.kill())
+  for (const index of [1, 2]) await port.ask('place', { range: `127.77.${index}.0/24`, machine: `worker-${index}` })
+  const setFromHost = (condition: LinkCondition) =>
+    port.directory.publish(trafficName, {
+      rules: [{ ways: { [`${outside}>worker-1`]: true }, targets: ['worker-1'], condition }],
+      pods: {}
+    })
+  return { port, setFromHost }
+}
+
+t.test("a fault hits the host's datagrams to a stand-in's own address", { skip: skipUnlessLoopbackRange }, async t => {
+  const { port, setFromHost } = await setUpNodes(t)
+  const echo = await port.askOrThrow<net.AddressInfo>('listen', { transport: 'UDP', address: '127.77.1.9', port: 0, serves: 'echo' })
+  const client = dgram.createSocket('udp4')
+  t.teardown(() => client.close())
+  const reply = once(client, 'message')
+  await setFromHost({ cut: true })
+  await new Promise(resolve => client.send('dropped', echo.port, echo.address, resolve))
+  const request = { transport: 'UDP', ...echo, bytes: Buffer.from('ping'), timeoutMs: limitMs, bodyBytesMax: 4 }
+  t.ok((await port.ask('exchange', request)).ok, 'a component is not mistaken for the host')
+  await setFromHost({})
+  client.send('delivered', echo.port, echo.address)
+  t.equal(String((await reply)[0]), 'delivered')
+})
+
+t.test("the faults of the links to and from a NodePort's node add up", async t => {
+  const { port, setFromHost } = await setUpNodes(t)
+  const condition = { loss: 0.5, delayMs: 10 }
+  await setFromHost(condition)
+  port.setFaults(networkFaultsOf({ 'worker-1>worker-2': condition }))
+  const via = { client: '127.0.0.1', listener: { address: '127.77.1.1', port: 30_000 } }
+  const conditionTo = (address: string) => new Network(port).routeTo({ address, port: 80, via }, via.listener.address, outside)?.out
+  t.hasStrict(conditionTo('127.77.2.2'), { loss: 0.75, delayMs: 20 })
+  t.hasStrict(conditionTo('127.77.1.2'), condition, 'an endpoint on that node is one hop away')
 })

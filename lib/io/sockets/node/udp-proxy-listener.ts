@@ -5,7 +5,7 @@
 // for each lookup and would exhaust the sessions.
 
 import * as dgram from 'node:dgram'
-import { applyFaultsToDatagram, type Network, type RouteConditions } from '../../network/index.js'
+import { applyFaultsToDatagram, hostDatagramRoute, type Network, type RouteConditions } from '../../network/index.js'
 import type { Destination, ListenOptions, SocketAddress } from '../index.js'
 import type { OwnerResponder } from './actor-served-connections.js'
 
@@ -98,6 +98,7 @@ export class UdpListener {
   readonly sessions = new Map<string, UdpSession>()
   readonly #socket: dgram.Socket
   readonly #onSessionEnded: (session: UdpSession) => void
+  #isClosed = false
 
   /** `onSessionStarted` is called for each new client, and returns false to reject it. */
   constructor(
@@ -114,12 +115,16 @@ export class UdpListener {
     socket.on('error', () => undefined)
     const localPort = socket.address().port
     socket.on('message', (bytes, peer) => {
-      const client = responder.network.clientOf({ remoteAddress: peer.address, remotePort: peer.port, localPort }, 'UDP')
-      if (serves === 'owner') {
-        const chunk = { listener: requested, client, bytes: new Uint8Array(bytes) }
-        return void responder.serveDatagram(chunk, response => this.reply(response, peer))
+      const ends = { remoteAddress: peer.address, remotePort: peer.port, localPort }
+      const client = responder.network.clientOf(ends, 'UDP')
+      if (serves !== undefined) {
+        const route = () => hostDatagramRoute(responder.network, ends, requested)
+        const reply = (response: Uint8Array): void => applyFaultsToDatagram(route()?.back, () => this.reply(response, peer))
+        return applyFaultsToDatagram(route()?.out, () => {
+          if (serves !== 'owner') reply(serves === 'echo' ? bytes : serves)
+          else if (!this.#isClosed) void responder.serveDatagram({ listener: requested, client, bytes: new Uint8Array(bytes) }, reply)
+        })
       }
-      if (serves !== undefined) return this.reply(serves === 'echo' ? bytes : serves, peer)
       const key = `${client.address}:${client.port}`
       let session = this.sessions.get(key)
       if (session === undefined) {
@@ -132,7 +137,7 @@ export class UdpListener {
   }
 
   reply(bytes: Uint8Array, client: SocketAddress): void {
-    this.#socket.send(bytes, client.port, client.address, () => undefined)
+    if (!this.#isClosed) this.#socket.send(bytes, client.port, client.address, () => undefined)
   }
 
   removeSession(session: UdpSession): void {
@@ -141,6 +146,7 @@ export class UdpListener {
   }
 
   close(): void {
+    this.#isClosed = true
     for (const session of [...this.sessions.values()]) session.end()
     this.#socket.close()
   }
