@@ -184,6 +184,16 @@ export function resumeWarnings(
   })
 }
 
+/** Warns about timed pauses of pods that a new fault prolongs, because it stops their kubelet until `untilMs` but not their node. */
+export function latePauseWarnings({ held, parts }: AffectedTargets, untilMs: number, activeFaults: readonly ActiveFault[]): string[] {
+  const losesKubelet = ({ node }: PodInfo): boolean =>
+    held.some(({ address }) => address === `${node}/kubelet`) && !parts.some(({ name }) => name === node)
+  return activeFaults.flatMap(active => {
+    const pods = (active.untilMs ?? untilMs) < untilMs ? pausedPods([active]).filter(losesKubelet) : []
+    return pods.length === 0 ? [] : `${active.id} may end late: only the kubelet can resume ${formatNames(pods.map(podKeyOf))}`
+  })
+}
+
 /**
  * Returns the keys under which these pods can appear as an end of a link. These are their own keys and those of the
  * selections that match them.

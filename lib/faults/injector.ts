@@ -16,6 +16,7 @@ import { type ActiveFault, FaultSet } from './fault-set.js'
 import { type FaultList, type FaultRecord, faultRecordOf, formatHitCount } from './fault-status-record.js'
 import {
   type HealingPlan,
+  latePauseWarnings,
   needsCurrentPods,
   pausedPods,
   planHealingWithoutTopology,
@@ -168,14 +169,13 @@ export class Injector {
     yield* this.#validateActions(actions)
     const staysActive = kind.staysActive?.(resolved) ?? true
     const names = staysActive ? kind.heldComponents?.(resolved) : undefined
-    const warnings = [...warningsOf(kind, resolved, topology), ...(yield* awaitResult(this.#host.warnings?.(fault) ?? []))]
-    return {
-      hit: { ...resolved.hit, held: actorsIn(names ?? [], topology.parts) },
-      holdsComponents: names !== undefined,
-      warnings,
-      actions,
-      staysActive
-    }
+    const hit = { ...resolved.hit, held: actorsIn(names ?? [], topology.parts) }
+    const warnings = [
+      ...warningsOf(kind, resolved, topology),
+      ...latePauseWarnings(hit, this.#host.nowMs() + (fault.forMs ?? Number.POSITIVE_INFINITY), this.#faults.all),
+      ...(yield* awaitResult(this.#host.warnings?.(fault) ?? []))
+    ]
+    return { hit, holdsComponents: names !== undefined, warnings, actions, staysActive }
   }
 
   *#validateActions(actions: readonly HostAction[]): FaultSteps<void> {

@@ -20,9 +20,6 @@ export const formatSides = ({ sides: [first, other] }: AffectedTargets): readonl
 export const formatUntil = ({ id, fault: { forMs } }: ResolvedFault): string =>
   forMs === undefined ? `until \`kabuki chaos heal ${id}\`` : `for ${formatDuration(forMs)}`
 
-/** Returns a suffix such as ` for 10s`, or an empty string if the fault has no duration. */
-export const durationSuffix = ({ forMs }: FaultBase): string => (forMs === undefined ? '' : ` for ${formatDuration(forMs)}`)
-
 /** Formats the two ends of a link as `a and b`. */
 export const formatLinkEnds = ({ targets: [first, other = 'all others'] }: FaultBase): string => `${first} and ${other}`
 

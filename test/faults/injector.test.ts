@@ -197,3 +197,8 @@ t.test('a link drops packets silently while any of its overlapping faults is a `
     t.strictSame(host.conditions.links['worker-1>control-0'], expected, faults.join('; '))
   }
 })
+
+t.test('a link fault without a duration names the command that ends it', async t => {
+  for (const action of ['partition', 'cut', 'slow', 'lose'])
+    t.match(new RecordingHost().inject({ action, targets: ['worker-1'] }).done, `until \`kabuki chaos heal ${action}-1\``)
+})

@@ -9,6 +9,9 @@ const container = change => ({ containers: [{ ...second.containers[0], ...change
 const skew = { action: 'skew', targets: ['worker-1'], by: '1h' }
 const web = { targets: ['pod/app=web'] }
 
+const twoHops = 'if faults hit both hops of a NodePort call, real containers see only one'
+const firstPacket = 'the fault misses the first packet of each connection from real containers to the outside'
+
 const cases: [string, object, object, ...string[]][] = [
   ['skew gives no warning for stand-ins', skew, { runtimes: ['stand-in'] }],
   [
@@ -36,6 +39,11 @@ const cases: [string, object, object, ...string[]][] = [
     'the volumes of real containers lose no unsynced data',
     'to lose it, use claims of the StorageClass faulty'
   ],
+  ['slow warns about what the kernel skips', { action: 'slow', targets: ['worker-1'] }, { runtimes: ['runc'] }, firstPacket, twoHops],
+  ['a pod has no NodePort', { action: 'reorder', ...web }, { runtimes: ['runc'] }, firstPacket],
+  ['a link between pods does not lead outside', { action: 'slow', targets: ['pod/web-0', 'pod/web-1'] }, { runtimes: ['runc'] }],
+  ['lose hits the first packet', { action: 'lose', targets: ['worker-1'] }, { runtimes: ['runc'] }, twoHops],
+  ['a total loss cannot add up', { action: 'lose', targets: ['worker-1'], share: 1 }, { runtimes: ['runc'] }],
   [
     'kill names the pods that are not running',
     { action: 'kill', ...web, container: 'c' },
@@ -73,3 +81,15 @@ for (const [title, fault, cluster, ...expected] of cases)
     t.strictSame(records[0].warnings, warnings)
     t.equal(/^warning: (.*)$/m.exec(done)?.[1], expected[0])
   })
+
+t.test("a fault warns if it keeps a kubelet from ending a pod's pause in time", async t => {
+  const warningsOf = (fault: object) => {
+    const host = new RecordingHost()
+    host.inject({ action: 'pause', targets: ['pod/web-0'], for: '10s' })
+    return host.inject({ targets: ['worker-1/kubelet'], ...fault }).warnings
+  }
+  for (const fault of [{ action: 'pause' }, { action: 'kill', stayDown: true }, { action: 'kill', for: '11s' }])
+    t.strictSame(warningsOf(fault), ['pause-1 may end late: only the kubelet can resume pod/default/web-0'])
+  for (const fault of [{ action: 'kill' }, { action: 'pause', for: '9s' }, { action: 'pause', targets: ['worker-1'] }])
+    t.equal(warningsOf(fault), undefined)
+})

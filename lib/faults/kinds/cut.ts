@@ -2,7 +2,7 @@
 
 import type { FaultKind } from '../fault-kind-definition.js'
 import { addLinkConditions } from '../link-fault-effects.js'
-import { durationSuffix, formatLinkEnds, formatSides } from '../message-formatting.js'
+import { formatLinkEnds, formatSides, formatUntil } from '../message-formatting.js'
 import { oneWay } from './link-options.js'
 import { linkWarnings } from './link-warnings.js'
 
@@ -14,9 +14,9 @@ export const cut: FaultKind<'cut', { readonly oneWay?: boolean }> = {
   options: { oneWay },
   warnings: linkWarnings,
   addConditions: (conditions, { hit }) => addLinkConditions(conditions, hit, { cut: true }),
-  resultMessage({ fault, hit }) {
+  resultMessage({ id, fault, hit }) {
     const [first, other] = formatSides(hit)
-    return `${fault.oneWay === true ? `cut traffic from ${first} to ${other}` : `cut ${first} off from ${other}`}${durationSuffix(fault)}`
+    return `${fault.oneWay === true ? `cut traffic from ${first} to ${other}` : `cut ${first} off from ${other}`} ${formatUntil({ id, fault, hit })}`
   },
   sentence(fault) {
     const [first, other] = fault.targets

@@ -5,7 +5,7 @@ import type { FaultKind } from '../fault-kind-definition.js'
 import { addLinkConditions } from '../link-fault-effects.js'
 import { formatSides, formatUntil } from '../message-formatting.js'
 import { type FaultOption, formatPercent } from '../options.js'
-import { datagramWarnings, linkWarnings } from './link-warnings.js'
+import { datagramWarnings, firstPacketWarnings, linkWarnings, nodePortWarnings } from './link-warnings.js'
 
 export interface OneWayOptions {
   readonly oneWay?: boolean
@@ -27,7 +27,8 @@ export function probabilisticLinkFault(
     options: { share: { type: 'share', flag: 'share', help: `the fraction of messages that are ${participle}`, default: 0.1 }, oneWay },
     warnings: (resolved, topology) => [
       ...linkWarnings(resolved, topology),
-      ...(field === 'loss' ? [] : datagramWarnings(resolved, topology))
+      ...(field === 'loss' ? [] : [...datagramWarnings(resolved, topology), ...firstPacketWarnings(resolved, topology)]),
+      ...(field === 'loss' && resolved.fault.share < 1 ? nodePortWarnings(resolved, topology) : [])
     ],
     addConditions: (conditions, { fault, hit }) => addLinkConditions(conditions, hit, { [field]: fault.share }),
     resultMessage: resolved => `${describeMessages(resolved.fault, formatSides(resolved.hit))} are ${participle} ${formatUntil(resolved)}`,

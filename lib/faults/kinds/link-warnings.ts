@@ -30,6 +30,23 @@ export const datagramWarnings = ({ hit }: ResolvedFault, topology: FaultTopology
     containers => `TCP hides this fault, and ${containers} may not see it over UDP either: use real containers`
   )
 
+/** The kernel must see a connection's first packet to masquerade it, so that packet skips the tunnel that delays the others. */
+export const firstPacketWarnings = ({ hit }: ResolvedFault, topology: FaultTopology): string[] =>
+  hit.sides[1].length > 0
+    ? []
+    : runtimeWarnings(
+        hit,
+        topology,
+        ['runc'],
+        containers => `the fault misses the first packet of each connection from ${containers} to the outside`
+      )
+
+/** The kernel applies one loss and one delay to each packet, however many links its route has. */
+export const nodePortWarnings = ({ hit }: ResolvedFault, topology: FaultTopology): string[] =>
+  isPodLink(hit)
+    ? []
+    : runtimeWarnings(hit, topology, ['runc'], containers => `if faults hit both hops of a NodePort call, ${containers} see only one`)
+
 /** Warns about traffic that bypasses the fault, if its sender is at either end of the link. "All others" includes every sender. */
 export function bypassWarnings({ sides }: AffectedTargets, { bypasses = [] }: Pick<FaultTopology, 'bypasses'>): string[] {
   const ends = sides.flat()

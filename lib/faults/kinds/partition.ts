@@ -3,7 +3,7 @@
 
 import type { FaultKind } from '../fault-kind-definition.js'
 import { addLinkConditions, isPodLink } from '../link-fault-effects.js'
-import { durationSuffix, formatSides } from '../message-formatting.js'
+import { formatSides, formatUntil } from '../message-formatting.js'
 import { type OneWayOptions, oneWay } from './link-options.js'
 import { linkWarnings } from './link-warnings.js'
 
@@ -27,9 +27,9 @@ export const partition: FaultKind<'partition', OneWayOptions> = {
       }
     }
   },
-  resultMessage({ fault, hit }) {
+  resultMessage({ id, fault, hit }) {
     const [first, other] = formatSides(hit)
-    return `${fault.oneWay === true ? `dropping traffic from ${first} to` : `partitioned ${first} from`} ${other}${durationSuffix(fault)}`
+    return `${fault.oneWay === true ? `dropping traffic from ${first} to` : `partitioned ${first} from`} ${other} ${formatUntil({ id, fault, hit })}`
   },
   sentence: ({ targets: [first, other = 'all others'], oneWay }) =>
     oneWay === true ? `You drop traffic from ${first} to ${other}` : `You partition ${first} from ${other}`

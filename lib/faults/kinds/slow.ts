@@ -3,10 +3,10 @@
 import { formatDuration } from '../../runtime/std/index.js'
 import type { FaultKind } from '../fault-kind-definition.js'
 import { addLinkConditions } from '../link-fault-effects.js'
-import { durationSuffix, formatLinkEnds, formatSides } from '../message-formatting.js'
+import { formatLinkEnds, formatSides, formatUntil } from '../message-formatting.js'
 import { durationMsMax } from '../options.js'
 import { type OneWayOptions, oneWay } from './link-options.js'
-import { linkWarnings } from './link-warnings.js'
+import { firstPacketWarnings, linkWarnings, nodePortWarnings } from './link-warnings.js'
 
 export const slow: FaultKind<'slow', { readonly delayMs: number; readonly jitterMs?: number } & OneWayOptions> = {
   name: 'slow',
@@ -18,15 +18,15 @@ export const slow: FaultKind<'slow', { readonly delayMs: number; readonly jitter
     oneWay
   },
   random: { options: [{ delayMs: 5 }, { delayMs: 50 }, { delayMs: 150 }, { delayMs: 20, jitterMs: 80 }] },
-  warnings: linkWarnings,
+  warnings: (resolved, topology) => [linkWarnings, firstPacketWarnings, nodePortWarnings].flatMap(warn => warn(resolved, topology)),
   addConditions(conditions, { fault: { delayMs, jitterMs }, hit }) {
     addLinkConditions(conditions, hit, { delayMs, ...(jitterMs !== undefined && { jitterMs }) })
   },
-  resultMessage({ fault, hit }) {
+  resultMessage({ id, fault, hit }) {
     const { delayMs, jitterMs } = fault
     const subject = fault.oneWay === true ? `traffic from ${formatSides(hit).join(' to ')}` : formatSides(hit).join(' and ')
     const upperBound = jitterMs === undefined ? '' : ` to ${formatDuration(delayMs + jitterMs)}`
-    return `slowed ${subject} by ${formatDuration(delayMs)}${upperBound}${durationSuffix(fault)}`
+    return `slowed ${subject} by ${formatDuration(delayMs)}${upperBound} ${formatUntil({ id, fault, hit })}`
   },
   sentence(fault) {
     const { targets, delayMs, jitterMs } = fault
