@@ -42,6 +42,16 @@ t.test('a write that fails, times out or prints an error may or may not have hap
   t.match(outcome({ write: call => (call.isInFault ? '503' : store(call, `${call.stored.length}`)) }), lost, 'a counter is no status')
 })
 
+t.test('output that only resembles an error does not hide lost writes', async t => {
+  for (const text of ['stored after failover', 'failed over to db-1', 'stored with 0 errors'])
+    t.equal(run({ write: call => call.isInFault && text }).result, 'unknown', text)
+  let count = 0
+  t.match(
+    outcome({ write: call => call.isInFault && (count++ === 0 ? 'READONLY' : 'moved, and stored') }),
+    /"READONLY".*"moved, and stored"/s
+  )
+})
+
 t.test('values that no client wrote fail a set, but duplicates and the data of an earlier run do not', async t => {
   t.match(outcome({ read: ({ stored, isFinal }) => isFinal && [...stored, 42].join('\n') }), /^failed: .* no client wrote: 42$/)
   t.match(outcome({ write: call => call.isInFault && store(call, 'OK') && store(call, 'OK') }), /^passed.*\n.*more than once/)

@@ -99,7 +99,7 @@ export const wordsOf = (line: string): string =>
     .replace(/s\b/g, '')
 
 const errorPattern =
-  /\b(err|(?<!no )error|fail|fatal|refused|denied|timeout|timed out|unavailable|unreachable|unable|cannot|can't|could not|not (the )?(leader|master|primary)|no (route|leader|such)|bad (address|gateway)|read.?only|loading|moved|misconf|noreplicas|oom|\w+down)|connection (reset|closed)|exception|^(0|[0345]\d\d)$/im
+  /\b((?<!(^| )(no|0) )err|fail(?!(ed|ing)?.?over)|fatal|refused|denied|timeout|timed out|unavailable|unreachable|unable|cannot|can't|could not|not (the )?(leader|master|primary)|no (route|leader|such)|bad (address|gateway)|read.?only|loading|moved|misconf|noreplicas|oom|\w+down)|connection (reset|closed)|exception|^(0|[0345]\d\d)$/im
 
 /** The lines that a command printed when it was known to have worked. */
 export class UsualOutput {

@@ -1,7 +1,8 @@
 // Says what a history without anomalies does not prove. A pass needs enough successful operations, and writes near a fault.
 
-import { firstNames, formatCount } from '../../../../runtime/std/index.js'
+import { firstLines, firstNames, formatCount } from '../../../../runtime/std/index.js'
 import type { FaultPeriod } from '../../timeline.js'
+import { wordsOf } from '../command-output.js'
 import { isAcknowledgedWrite, isSuccessful, type Operation, operationLimitMessage, operationsMax } from '../history.js'
 import { namesListedMax, type RecordedRun } from './anomalies.js'
 
@@ -49,6 +50,8 @@ function isIsolatedFromClients({ isolated = [], atMs, untilMs }: FaultPeriod, hi
   )
 }
 
+const wordingsListedMax = 5
+
 export function coverageWarnings(run: RecordedRun): string[] {
   const untested = untestedFaults(run)
   const unusual = run.history.filter(({ unusualOutput, outcome }) => unusualOutput !== undefined && outcome !== 'ok')
@@ -68,9 +71,11 @@ export function coverageWarnings(run: RecordedRun): string[] {
     warnings.push(
       `no operation succeeded on the isolated side of ${unreached.description}. To test for a split brain, name the other servers as a second target`
     )
-  if (unusual[0] !== undefined)
+  // Each wording is quoted, because a real error must not hide other output that only looks like one.
+  const examples = [...new Map(unusual.map(({ failure }) => [wordsOf(failure), failure])).values()]
+  if (unusual.length > 0)
     warnings.push(
-      `${formatCount(unusual.length, 'command')} counted as failed because of their output. For example, ${unusual[0].failure}. If that is no error, discard it`
+      `${formatCount(unusual.length, 'command')} counted as failed because of their output: ${firstLines(examples, wordingsListedMax).join('; ')}. If that is no error, lost data can go unnoticed: discard that output`
     )
   return warnings
 }
