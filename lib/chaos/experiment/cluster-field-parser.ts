@@ -53,20 +53,34 @@ export function rejectUnsimulatedOptions(experiment: Experiment, where: 'command
     const { simulator } = option
     const advice = 'remove it, or use `kabuki chaos run` without --sim'
     if (simulator === undefined || hostAccessOf(option, value) !== undefined) return `the simulator does not support it: ${advice}`
-    if (typeof simulator === 'object' && simulator.only !== value) return `the simulator supports only ${simulator.only}: ${advice}`
+    if (typeof simulator === 'object' && (simulator.only ?? value) !== value)
+      return `the simulator supports only ${simulator.only}: ${advice}`
     return simulator === 'validated' && where === 'browser' ? 'a browser does not support it: use `kabuki chaos run --sim`' : undefined
   })
 }
+
+export const unsimulatedOptionWarnings = (experiment: Experiment): string[] =>
+  findProblems(experiment, ({ simulator }, value) =>
+    typeof simulator === 'object' && (simulator.uses ?? value) !== value
+      ? `the simulator always uses \`${simulator.uses}\`: to test \`${value}\`, use \`kabuki chaos run\` without --sim`
+      : undefined
+  )
 
 function hostAccessOf({ hostAccess }: ClusterOption, value: unknown): string | undefined {
   if (value === false || (Array.isArray(value) && value.length === 0)) return undefined
   return typeof hostAccess === 'function' ? hostAccess(value) : hostAccess
 }
 
-function rejectOptions(experiment: Experiment, findProblem: (option: ClusterOption, value: unknown) => string | undefined): void {
-  const problems = Object.entries(experiment.cluster ?? {}).flatMap(([name, value]) => {
+type FindProblem = (option: ClusterOption, value: unknown) => string | undefined
+
+function findProblems(experiment: Experiment, findProblem: FindProblem): string[] {
+  return Object.entries(experiment.cluster ?? {}).flatMap(([name, value]) => {
     const problem = findProblem(clusterOptions[name as ClusterOptionName], value)
     return problem === undefined ? [] : [formatProblemAt(experiment, `cluster.${name}`, problem)]
   })
+}
+
+function rejectOptions(experiment: Experiment, findProblem: FindProblem): void {
+  const problems = findProblems(experiment, findProblem)
   if (problems.length > 0) throw new ExperimentError(problems.join('\n'))
 }

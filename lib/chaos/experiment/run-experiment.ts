@@ -7,6 +7,7 @@ import type { FaultRecord } from '../../faults/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
 import { callsMin } from '../probe/index.js'
 import { ExperimentApiClient } from './api-client.js'
+import { unsimulatedOptionWarnings } from './cluster-field-parser.js'
 import { type ExperimentHost, ExperimentRunError, runConcurrently, sleep, type Task } from './cluster-interface.js'
 import { ConditionObserver } from './condition-observer.js'
 import { hasChecks, hasFaultsWithoutProbes, nothingCheckedMessage } from './detect-experiment-without-checks.js'
@@ -151,6 +152,7 @@ export class ExperimentRun {
     )
     const steps = flattenSteps(this.#experiment.steps)
     const warnings = [
+      ...(host.name === 'simulator' ? unsimulatedOptionWarnings(this.#experiment) : []),
       ...this.#installWarnings,
       ...executor.warnings,
       ...(this.#startedMs === undefined ? [] : probers.flatMap(prober => prober.warnings(steps)))
