@@ -3,6 +3,7 @@
 import { hasClaims, replicasOf, type Workload } from './application.js'
 import {
   awaitRecovery,
+  awaitRejoin,
   heal,
   holdFault,
   nameOf,
@@ -47,14 +48,14 @@ export function possiblePrimaries(context: Pick<StepContext, 'workloads' | 'prim
 const forEachPrimary = (context: StepContext, steps: (primary: PodSelection, turn: number) => object[]): object[] =>
   (context.workload === undefined ? [] : possiblePrimaries(context).slice(0, primariesMax)).flatMap((primary, index) => [
     ...steps(primary, index + 1),
-    ...awaitRecovery(context)
+    ...awaitRejoin(context)
   ])
 
 /** Each side keeps its clients and the API, so both can accept writes. */
 export const splitNodes = (context: StepContext): object[] =>
   (context.workload === undefined || context.nodes.length < 2 ? [] : context.nodes).flatMap(node => {
     const [others, id] = [context.nodes.filter(other => other !== node).join(','), `split-${node}`]
-    return [{ fault: { action: 'partition', targets: [node, others], id } }, ...holdFault(context), heal(id), ...awaitRecovery(context)]
+    return [{ fault: { action: 'partition', targets: [node, others], id } }, ...holdFault(context), heal(id), ...awaitRejoin(context)]
   })
 
 export function lagThenKillPrimary(context: StepContext): object[] {

@@ -65,10 +65,28 @@ function replacementMs({ startupMs, host }: StepContext, workload: Workload, pod
 const longestReplacementMs = (context: StepContext, pods: (workload: Workload) => number): number =>
   Math.max(...context.workloads.map(workload => replacementMs(context, workload, pods(workload))))
 
-export function awaitRecovery(context: StepContext, workloads = context.workloads, extraMs = 0): object[] {
+export const awaitRecovery = (context: StepContext, workloads = context.workloads, extraMs = 0): object[] => [
+  statusLag,
+  ...awaitHealth(context, workloads, extraMs)
+]
+
+/**
+ * A replica that outlived a fault may stop serving once it rejoins, for example to rewind its log. It counts as ready until
+ * its probe has failed often enough, so the next fault could otherwise interrupt that repair.
+ */
+export function awaitRejoin(context: StepContext): object[] {
+  const probes = context.workloads.flatMap(containersOf).flatMap(({ readinessProbe }) => readinessProbe ?? [])
+  if (context.workload === undefined || probes.length === 0) return awaitRecovery(context)
+  return [{ wait: seconds(1_000 * Math.max(...probes.map(secondsToFail))) }, ...awaitHealth(context, context.workloads, 0)]
+}
+
+/** The longest time from a container's failure until its status shows that this probe has failed. */
+const secondsToFail = ({ periodSeconds = 10, timeoutSeconds = 1, failureThreshold = 3 }): number =>
+  Math.max(periodSeconds, timeoutSeconds) * failureThreshold + timeoutSeconds + 2
+
+function awaitHealth(context: StepContext, workloads: readonly Workload[], extraMs: number): object[] {
   const within = seconds(recoveryMs(context) + backOffMs(context) + extraMs)
   return [
-    statusLag,
     ...distinct(workloads.map(workload => ({ wait: healthOf(workload), within }))),
     ...(context.workload === undefined ? [] : [{ wait: { writes: 5 }, within }]),
     // All pods can be ready before one of them is the primary.
@@ -184,7 +202,7 @@ const lose = (context: StepContext, fault: object, id: string, nodes: object): o
   ...holdFault(context),
   heal(id),
   { wait: { ...nodes, condition: 'Ready' } },
-  ...awaitRecovery(context)
+  ...('power' in fault ? awaitRecovery(context) : awaitRejoin(context))
 ]
 
 export const loseNodes = (context: StepContext, fault: object): object[] =>
@@ -259,10 +277,7 @@ export function livenessMs(workloads: readonly Workload[]): number {
   const times = workloads
     .flatMap(containersOf)
     .flatMap(({ livenessProbe }) => livenessProbe ?? [])
-    .map(
-      ({ initialDelaySeconds = 0, periodSeconds = 10, timeoutSeconds = 1, failureThreshold = 3 }) =>
-        initialDelaySeconds + Math.max(periodSeconds, timeoutSeconds) * failureThreshold + timeoutSeconds + 2
-    )
+    .map(probe => (probe.initialDelaySeconds ?? 0) + secondsToFail(probe))
   return 1_000 * Math.max(0, ...times)
 }
 

@@ -64,6 +64,17 @@ t.test('a fault waits for a failover, unless --for sets its length or there is o
   )
 })
 
+t.test('after a fault that containers survive, readiness counts only once their probes could have failed', async t => {
+  const { workloads } = applicationOf('one-node')
+  workloads[0].spec.template.spec.containers[0].readinessProbe = { periodSeconds: 5, failureThreshold: 3 }
+  const waiting = more =>
+    Object.entries(experimentsOf('one-node', more, { workloads })).flatMap(([name, { steps }]) =>
+      steps.some(({ forMs }, index) => forMs === 18_000 && steps[index + 1].verb === 'wait') ? name : []
+    )
+  t.strictSame(waiting(withWorkload), ['partition', 'split-brain', 'replica-lag', 'pod-pauses'])
+  t.strictSame(waiting({}), [])
+})
+
 t.test('the primary is the pod behind its Service, or else each pod in turn', async t => {
   const paused = found =>
     experimentsOf('one-replica-fixed', withWorkload, found)['pod-pauses'].steps.flatMap(({ targetCommands = [] }) =>
