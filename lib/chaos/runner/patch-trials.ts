@@ -59,11 +59,15 @@ export async function tryPatches(
       trial <= trialsMax[settings.host] / 2 ? objectsOf(patchManifests(manifests, patches)) : undefined
     )
     if (next.patches === patches) {
+      const caveat =
+        next.excused.length === 0
+          ? ''
+          : ` The trial also found ${next.excused.join(', ')}, probably because other pods ran on the lost node.`
       for (const patch of patches) {
         const companions = patches.filter(({ findingId, workload }) => !open.has(findingId) && workload === patch.workload)
         const description = [patch, ...companions].map(each => each.description).join(' Also: ')
         byFinding.set(patch.findingId, {
-          patch: { description, result: describeEffect(patch, application, before, after), isOffered: true }
+          patch: { description, result: describeEffect(patch, application, before, after) + caveat, isOffered: true }
         })
       }
       return { offered: patches, byFinding }

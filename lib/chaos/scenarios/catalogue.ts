@@ -5,7 +5,7 @@ import { isMap } from '../../kubernetes/object/index.js'
 import { formatYaml } from '../../kubernetes/yaml/index.js'
 import { type Application, hasClaims, readyWithinMs, replicasOf, type ScenarioSettings, templateOf, type Workload } from './application.js'
 import { lagThenKillPrimary, pausePrimary, splitNodes, stopApi } from './failover-steps.js'
-import { clusterFields, nodeNamesOf } from './setup/cluster-plan.js'
+import { clusterFields, nodeNamesOf, nodesForLargeZones } from './setup/cluster-plan.js'
 import type { Setup } from './setup/setup.js'
 import {
   applyAfterScaling,
@@ -162,8 +162,7 @@ export function runsOf(scenario: Scenario, { workloads }: Application, { host, s
 export function formatScenarioFile({ scenario, seed, subject }: ScenarioRun, application: Application, setup: Setup): string | undefined {
   const [{ workloads, probes, startupMs }, { settings }] = [application, setup]
   const isSimulated = settings.host === 'simulator'
-  const nodesMin = isSimulated && scenario.needsLargeZones === true && settings.nodes === undefined ? 2 * setup.plan.zones.length : 0
-  const plan = { ...setup.plan, nodes: Math.max(setup.plan.nodes, nodesMin) }
+  const plan = scenario.needsLargeZones === true ? { ...setup.plan, nodes: nodesForLargeZones(setup.plan, settings) } : setup.plan
   const steps = scenario.steps({ ...settings, ...application, nodes: nodeNamesOf(plan), zones: plan.zones, subject })
   if (steps.length === 0) return undefined
   const { manifests: nodes, ...cluster } = clusterFields(plan, settings)

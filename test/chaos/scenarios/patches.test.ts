@@ -51,6 +51,7 @@ t.test('a trial keeps only the patches that remove their finding and cause no ot
   t.strictSame([...judge([found[0]]).rejections], [['one-replica:deployment/web', 'the finding remained']])
   t.strictSame(judge([cause('rollout-stuck', 'api')]).patches, [patches[0]])
   t.strictSame(judge([cause('rollout-stuck', 'unpatched')]).patches, [])
+  t.hasStrict(judge([cause('never-recovers', 'db', { obstacle: 'lost-node' })]), { patches, excused: ['never-recovers:deployment/db'] })
   t.equal(judge([cause('no-budget')], objects).patches[2].findingId, 'no-budget:deployment/web', 'a further patch is tried first')
 })
 

@@ -87,3 +87,15 @@ t.test('real programs keep a fixed address in the range of Services, and a missi
   )
   t.match(manifests.find(({ object }) => object.kind === 'StorageClass').object.provisioner, /faulty/)
 })
+
+t.test('the assumptions name a larger cluster, a replaced volume and a replaced platform', async t => {
+  const assumed = (object, settings) => setupOf([object], settings).assumptions.join('\n')
+  t.match(assumed(deployment('a')), /zone-dies uses 6 nodes/)
+  for (const settings of [{ nodes: 3 }, { host: 'threads' }]) t.notMatch(assumed(deployment('a'), settings), /zone-dies/)
+  for (const spec of [{ volumeName: 'v' }, { selector: {} }, { storageClassName: '' }])
+    t.match(assumed(withClaim(spec)), /provisioned.*statefulset\/db/)
+  t.notMatch(assumed(withClaim({})), /provisioned|zone-dies/)
+  t.match(assumed(selecting({ 'kubernetes.io/arch': 'arm64' })), /linux\/amd64.*deployment\/a/)
+  t.notMatch(assumed(selecting({ 'kubernetes.io/os': 'linux' })), /amd64/)
+  t.notMatch(assumed(requiring({ key: 'kubernetes.io/arch', operator: 'In', values: ['arm64', 'amd64'] })), /amd64/)
+})

@@ -15,6 +15,8 @@ export interface TrialResult {
   readonly patches: readonly Patch[]
   /** Why a patch was given up, by the id of its finding. */
   readonly rejections: ReadonlyMap<string, string>
+  /** The ids of the new findings that no patch is blamed for. */
+  readonly excused: readonly string[]
 }
 
 export const avoidableCauses = (reports: readonly JudgedReport[]): DiagnosedCause[] =>
@@ -30,6 +32,7 @@ export function judgeTrial(
   patched?: readonly ManifestObject[]
 ): TrialResult {
   const [causes, rejections, added] = [avoidableCauses(after), new Map<string, string>(), [] as Patch[]]
+  const excused: string[] = []
   const reject = (suspects: readonly Patch[], reason: string): void => {
     for (const { findingId: id } of suspects) if (!rejections.has(id)) rejections.set(id, reason)
   }
@@ -46,7 +49,11 @@ export function judgeTrial(
     const cause = causes.find(candidate => idOf(candidate) === id)
     const own = patches.filter(patch => patch.findingId === id)
     reject(own, 'the finding remained')
-    if (known.has(id) || (own.length === 0 && isChance(cause, patches))) continue
+    if (known.has(id)) continue
+    if (own.length === 0 && isChance(cause, patches)) {
+      excused.push(id)
+      continue
+    }
     const further = cause === undefined || patched === undefined || own.length > 0 ? [] : proposePatches([cause], patched)
     added.push(...further)
     if (further.length === 0) reject(suspectsFor(cause && workloadOf(cause)), `it caused ${id}`)
@@ -54,8 +61,8 @@ export function judgeTrial(
   const broken = after.find(({ result, file }) => result === 'error' && before.find(old => old.file === file)?.result !== 'error')
   if (broken !== undefined)
     reject(suspectsFor(undefined), broken.tookMs === 0 ? 'the application did not start with it' : 'a scenario had no verdict with it')
-  if (rejections.size + added.length === 0) return { patches, rejections }
-  return { patches: [...patches.filter(patch => !rejections.has(patch.findingId)), ...added], rejections }
+  if (rejections.size + added.length === 0) return { patches, rejections, excused }
+  return { patches: [...patches.filter(patch => !rejections.has(patch.findingId)), ...added], rejections, excused }
 }
 
 /** Only some nodes are lost for good, and any patch changes which pods are on them. No patch changes whether those return. */

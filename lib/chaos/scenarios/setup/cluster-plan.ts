@@ -107,6 +107,10 @@ function neededCapacity(objects: readonly ManifestObject[]): Record<string, stri
   )
 }
 
+/** The number of nodes for a scenario that needs two in each zone. */
+export const nodesForLargeZones = ({ nodes, zones }: ClusterPlan, settings: ScenarioSettings): number =>
+  settings.host === 'simulator' && settings.nodes === undefined ? Math.max(nodes, 2 * zones.length) : nodes
+
 export const nodeNamesOf = ({ nodes }: ClusterPlan): string[] => Array.from({ length: nodes }, (_, index) => `worker-${index + 1}`)
 
 /** Returns the fields of an experiment that describe the cluster. Its `manifests` label the nodes. */

@@ -15,6 +15,7 @@ interface Requirement {
 const hostnameKey = 'kubernetes.io/hostname'
 export const isZoneKey = (key: string): boolean => /^(topology|failure-domain\.beta)\.kubernetes\.io\/zone$/.test(key)
 const isPlatformKey = (key: string): boolean => /^(beta\.)?kubernetes\.io\/(os|arch)$/.test(key)
+const platformValueOf = (key: string): string => (key.endsWith('os') ? 'linux' : 'amd64')
 const isBuiltInKey = (key: string): boolean => key === hostnameKey || isZoneKey(key) || isPlatformKey(key)
 
 /** A node has to match only one term, so the first is enough. */
@@ -30,15 +31,22 @@ const requirementsOf = (object: ManifestObject): Requirement[] => [
   ...expressionsOf(object)
 ]
 
+/** A DaemonSet for another platform just has no pods, as in a real cluster. */
+export const needsOtherPlatform = (object: ManifestObject): boolean =>
+  object.kind !== 'DaemonSet' &&
+  requirementsOf(object).some(
+    ({ key, operator, values }) => isPlatformKey(key) && operator === 'In' && !values?.includes(platformValueOf(key))
+  )
+
 /**
  * A kubelet sets the name and the platform of its node, so the objects are changed to select those. Returns the new name
  * of each node that they named.
  */
-export function adaptToKubelets(objects: readonly ManifestObject[], changesPlatform: boolean): ReadonlyMap<string, string> {
+export function adaptToKubelets(objects: readonly ManifestObject[], otherPlatform: readonly ManifestObject[]): ReadonlyMap<string, string> {
   const names = new Map<string, string>()
   for (const object of objects) {
     const adapt = (key: string, value: string): string => {
-      if (isPlatformKey(key) && changesPlatform && object.kind !== 'DaemonSet') return key.endsWith('os') ? 'linux' : 'amd64'
+      if (isPlatformKey(key) && otherPlatform.includes(object)) return platformValueOf(key)
       if (key !== hostnameKey || /^worker-[1-3]$/.test(value)) return value
       return names.set(value, names.get(value) ?? `worker-${names.size + 1}`).get(value) as string
     }

@@ -12,8 +12,8 @@ import {
   type ScenarioSettings,
   workloadsOf
 } from '../application.js'
-import { type ClusterPlan, planCluster } from './cluster-plan.js'
-import { adaptToKubelets } from './node-labels.js'
+import { type ClusterPlan, nodesForLargeZones, planCluster } from './cluster-plan.js'
+import { adaptToKubelets, needsOtherPlatform } from './node-labels.js'
 import { withoutOutsideSoftware } from './outside-software.js'
 import { earlierJobs, Placeholders, supplyPodInputs } from './placeholders.js'
 import { supplyStorage } from './storage.js'
@@ -56,8 +56,9 @@ function supply(prepared: readonly PreparedManifest[], settings: ScenarioSetting
   const objects = objectsOf(kept)
   const placeholders = new Placeholders(objects)
   supplyPodInputs(objects, placeholders, settings)
-  supplyStorage(objects, placeholders, settings)
-  const nodeNames = adaptToKubelets(objects, settings.runtime !== 'runc')
+  const provisioned = supplyStorage(objects, placeholders, settings)
+  const otherPlatform = settings.runtime === 'runc' ? [] : objects.filter(needsOtherPlatform)
+  const nodeNames = adaptToKubelets(objects, otherPlatform)
   const jobs = settings.host === 'simulator' ? earlierJobs(objects) : []
   // As hooks, the placeholders exist before a chart's own hooks need them.
   const annotations = { 'helm.sh/hook': 'pre-install', 'helm.sh/hook-weight': '-1000000' }
@@ -74,12 +75,15 @@ function supply(prepared: readonly PreparedManifest[], settings: ScenarioSetting
         [...early, ...jobs].map(objectName),
         list => `These exist elsewhere, so placeholders stand for them (--no-placeholders): ${list}.`
       ),
+      ...about(provisioned.map(objectName), list => `These ask for an existing volume, and got a newly provisioned one: ${list}.`),
+      ...about(otherPlatform.map(objectName), list => `These select another platform, and were changed to linux/amd64: ${list}.`),
       ...about(leftOut, list => `These only work in your own cluster, so they were left out: ${list}.`)
     ]
   }
 }
 
-function describeCluster(manifests: readonly PreparedManifest[], plan: ClusterPlan, { host, runtime }: ScenarioSettings): string[] {
+function describeCluster(manifests: readonly PreparedManifest[], plan: ClusterPlan, settings: ScenarioSettings): string[] {
+  const [{ host, runtime }, largerCount] = [settings, nodesForLargeZones(plan, settings)]
   const { nodes, zones, pools, capacity, listenAfterMs } = plan
   const workloads = workloadsOf(manifests)
   const pairsOf = (map: object): string[] => Object.entries(map).map(pair => pair.join('='))
@@ -89,6 +93,7 @@ function describeCluster(manifests: readonly PreparedManifest[], plan: ClusterPl
   )
   return [
     `The cluster has ${nodes} nodes (--nodes) in ${formatCount(zones.length, 'zone')} (--zones)${size}.`,
+    largerCount > nodes && `The scenario zone-dies uses ${largerCount} nodes, so that each zone has two.`,
     ...about([...pools.flatMap(pairsOf), ...plan.topologyKeys], list => `Nodes have the labels ${list}.`),
     ...about(surging.map(objectName), list => `There is a spare node for the rollout of ${list}.`),
     workloads.some(hasClaims) &&

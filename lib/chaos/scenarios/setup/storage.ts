@@ -10,7 +10,13 @@ const classType = 'storage.k8s.io/v1 StorageClass'
 export const provisionerFor = ({ host, defaultStorageClass }: ScenarioSettings): string =>
   host === 'simulator' ? 'disk.kabuki.dev' : defaultStorageClass === 'faulty' ? faultyProvisioner : 'rancher.io/local-path'
 
-export function supplyStorage(objects: readonly ManifestObject[], placeholders: Placeholders, settings: ScenarioSettings): void {
+/** Returns the objects with a claim that gets a provisioned volume instead of the one that it asks for. */
+export function supplyStorage(
+  objects: readonly ManifestObject[],
+  placeholders: Placeholders,
+  settings: ScenarioSettings
+): ManifestObject[] {
+  const changed = new Set<ManifestObject>()
   // Nothing says what kind of volume a missing claim has. A file share is the kind that causes no finding.
   const accessModes = [settings.host === 'simulator' ? 'ReadWriteMany' : 'ReadWriteOnce']
   const hasVolumes = objects.some(({ kind }) => kind === 'PersistentVolume')
@@ -34,10 +40,12 @@ export function supplyStorage(objects: readonly ManifestObject[], placeholders: 
       const isMissing = spec.volumeName
         ? !objects.some(other => other.kind === 'PersistentVolume' && other.metadata.name === spec.volumeName)
         : !hasVolumes
-      if (isMissing)
-        for (const field of ['volumeName', 'selector', ...(spec.storageClassName === '' ? ['storageClassName'] : [])]) delete spec[field]
+      const fields = isMissing ? ['volumeName', 'selector', ...(spec.storageClassName === '' ? ['storageClassName'] : [])] : []
+      if (fields.some(field => field in spec)) changed.add(object)
+      for (const field of fields) delete spec[field]
       const name = metadata?.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec.storageClassName
       placeholders.supply(classType, name, undefined, { provisioner: provisionerFor(settings), volumeBindingMode: 'WaitForFirstConsumer' })
     }
   }
+  return [...changed]
 }
