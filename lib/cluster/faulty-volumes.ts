@@ -46,19 +46,22 @@ export class FaultyVolumes {
   async applyConditions(): Promise<void> {
     const conditionOf = this.#conditionOf
     if (conditionOf === undefined) return
-    await Promise.all([...this.#bySocket.values()].map(({ volume, control }) => control.setCondition(conditionOf(this.#podsOf(volume)))))
+    const seedOf = this.#seeds(this.#faultCount)
+    await Promise.all(
+      [...this.#bySocket.values()].map(({ volume, control }) => control.setCondition(conditionOf(this.#podsOf(volume)), seedOf(volume)))
+    )
   }
 
   /** A volume without pods was unmounted, which syncs it. */
   cutPower(machine: string): Promise<VolumeOutcome[]> {
-    const seedOf = this.#nextSeeds()
+    const seedOf = this.#seeds(++this.#faultCount)
     const affected = [...this.#bySocket.values()].filter(({ volume }) => volume.machine === machine && volume.pods.length > 0)
     return Promise.all(affected.map(async ({ volume, control }) => ({ ...volume, changes: await control.cutPower(seedOf(volume)) })))
   }
 
   /** A volume that several of the pods share is damaged once. */
   corrupt(pods: readonly Pick<Pod, 'namespace' | 'name'>[], options: Omit<Corruption, 'mounts'>): Promise<VolumeOutcome[]> {
-    const seedOf = this.#nextSeeds()
+    const seedOf = this.#seeds(++this.#faultCount)
     const outcomes = [...this.#bySocket.values()].flatMap(({ volume, control }) => {
       const { claim } = volume
       const mounts = volume.mounts.filter(({ pod }) =>
@@ -72,8 +75,7 @@ export class FaultyVolumes {
   }
 
   /** Each fault gives each claim its own seed, which does not depend on the order in which they were mounted. */
-  #nextSeeds(): (volume: MountedFaultyVolume) => number {
-    const count = ++this.#faultCount
+  #seeds(count: number): (volume: MountedFaultyVolume) => number {
     return ({ claim }) => createHash('sha256').update(`${this.#seed} ${count} ${claim}`).digest().readUInt32LE()
   }
 

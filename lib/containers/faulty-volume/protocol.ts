@@ -21,7 +21,7 @@ export interface VolumeServerInfo {
 }
 
 export type VolumeCommand =
-  | { readonly type: 'setCondition'; readonly condition: DiskCondition }
+  | { readonly type: 'setCondition'; readonly condition: DiskCondition; readonly seed: number }
   | { readonly type: 'cutPower'; readonly seed: number }
   | { readonly type: 'corrupt'; readonly seed: number; readonly corruption: Corruption }
 

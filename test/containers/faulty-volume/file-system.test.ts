@@ -2,6 +2,7 @@
 
 import t from 'tap'
 import { checkFuse } from '../../../lib/containers/faulty-volume/node/index.js'
+import { seededRandom } from '../../../lib/runtime/std/index.js'
 import { containerSkipReason } from '../../e2e/containers/host-requirements.js'
 import { skipUnlessLong } from '../../long.js'
 import { fuseSkipReason } from '../../root.js'
@@ -140,4 +141,10 @@ t.test('a rollback does not follow a symlink that has replaced a directory', { s
   const script = 'echo outside >"$PLAIN/f"; mkdir d; echo new >d/f; mv d moved; ln -s "$PLAIN" d; seq 300 | xargs touch; sync .'
   const { outputs } = await perform(t, script, totalLoss, 'cat "$PLAIN/f" moved/f')
   t.equal(outputs[1], 'outside\n')
+})
+
+t.test('the seed decides which syncs fail', { skip }, async t => {
+  const random = seededRandom(1)
+  const { outputs } = await perform(t, { failShare: 0.5 }, 'touch f; for i in $(seq 20); do sync f 2>/dev/null; printf $?; done')
+  t.equal(outputs[0].trim(), Array.from({ length: 20 }, () => Number(random() < 0.5)).join(''))
 })

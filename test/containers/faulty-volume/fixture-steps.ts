@@ -43,7 +43,7 @@ for (const step of steps) {
     if (step.restart === 'power') reports.push(await running.control.cutPower(step.seed))
     await running.stop()
     running = await start()
-  } else await running.control.setCondition(step)
+  } else await running.control.setCondition(step, 1)
 }
 console.log(JSON.stringify({ outputs, reports, descriptors: running.countDescriptors() }))
 await running.stop()

@@ -26,9 +26,9 @@ export class VolumeControl {
   }
 
   /** Sends the condition only if it has changed. */
-  async setCondition(condition: DiskCondition): Promise<void> {
+  async setCondition(condition: DiskCondition, seed: number): Promise<void> {
     if (!isDeepStrictEqual(condition, this.#latest.condition))
-      this.#latest = { condition, applied: this.#send({ type: 'setCondition', condition }) }
+      this.#latest = { condition, applied: this.#send({ type: 'setCondition', condition, seed }) }
     await this.#latest.applied
   }
 

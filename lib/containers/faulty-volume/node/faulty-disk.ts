@@ -3,7 +3,7 @@
 
 import * as fs from 'node:fs'
 import type { DiskCondition } from '../../../runtime/actor/index.js'
-import { seededRandom } from '../../../runtime/std/index.js'
+import { type Random, seededRandom } from '../../../runtime/std/index.js'
 import { type Corruption, listChanges, SyncGroups, type VolumeChanges, type VolumeServerOptions, type VolumeSpace } from '../index.js'
 import { corruptFiles } from './corrupt-files.js'
 import { FileSystem, isDirectWrite, isMappedWrite } from './file-system.js'
@@ -31,6 +31,7 @@ export class FaultyDisk {
   readonly #delayed = new Set<() => void>()
   readonly #syncGroups = new SyncGroups()
   #condition: DiskCondition = {}
+  #random: Random | undefined
   #hasPower = true
 
   constructor(connection: FuseConnection, space: VolumeSpace, { directory, syncsToHost }: VolumeServerOptions) {
@@ -45,7 +46,9 @@ export class FaultyDisk {
     return this.#files.mappableCount > 0
   }
 
-  setCondition(condition: DiskCondition): void {
+  /** Only the first seed counts, so that a repeated fault does not repeat its failures. */
+  setCondition(condition: DiskCondition, seed?: number): void {
+    if (seed !== undefined) this.#random ??= seededRandom(seed)
     this.#condition = condition
     this.#space.isFilled = condition.isFull === true
     if (condition.delayMs === undefined) for (const proceed of this.#delayed) proceed()
@@ -103,7 +106,8 @@ export class FaultyDisk {
   }
 
   #failsNow(): boolean {
-    return Math.random() < (this.#condition.failShare ?? 0)
+    const { failShare } = this.#condition
+    return failShare !== undefined && this.#random !== undefined && this.#random() < failShare
   }
 
   #delaySync(request: FuseRequest, isDataOnly: boolean): void {

@@ -61,7 +61,7 @@ async function serve(options: VolumeServerOptions): Promise<VolumeServerInfo> {
 function perform(disk: FaultyDisk, command: VolumeCommand): VolumeChanges | Promise<VolumeChanges> {
   if (command.type === 'corrupt') return disk.corrupt(command.corruption, command.seed)
   if (command.type === 'cutPower') return disk.cutPower(command.seed)
-  disk.setCondition(command.condition)
+  disk.setCondition(command.condition, command.seed)
   return listChanges([])
 }
 
