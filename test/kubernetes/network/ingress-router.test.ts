@@ -1,9 +1,13 @@
 // Tests exactly which bytes the router forwards: upgrade requests, headers, bodies and paths.
 
+import { subscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
 import * as http from 'node:http'
 import * as net from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+import * as tls from 'node:tls'
 import t from 'tap'
+import { ensurePki } from '../../../lib/cluster/index.js'
 import { claimAddresses } from '../../../lib/cluster/loopback-ranges.js'
 import { PortHarness } from '../../io/port-harness.js'
 import { skipUnlessLoopbackRange } from '../../prerequisites.js'
@@ -25,6 +29,7 @@ async function respond(request: http.IncomingMessage, response: http.ServerRespo
   seen.push(`${request.method} ${request.url} ${Buffer.concat(body)}`.trim())
   receivedHeaders = request.rawHeaders
   if (request.url === '/unasked') return void request.socket.end(switching)
+  if (request.url === '/huge') return void response.end(Buffer.alloc(64 << 20))
   if (request.url === '/odd') return void request.socket.end('HTTP/1.1 099 Odd\r\n\r\n')
   const extraHeaders = { 'set-cookie': cookies, 'www-authenticate': ['Basic', 'Bearer a="b, c"'], connection: 'x-hop', 'x-hop': '1' }
   response.writeHead(200, extraHeaders).end(request.url === '/large' ? `${'a'.repeat(300_000)}\n` : '')
@@ -177,4 +182,28 @@ t.test('repeated headers stay separate, and hop-by-hop headers are not forwarded
     received.split('\r\n').filter(line => /^(set-cookie|www|x-hop)/i.test(line)),
     [...cookies.map(cookie => `set-cookie: ${cookie}`), 'www-authenticate: Basic', 'www-authenticate: Bearer a="b, c"']
   )
+})
+
+t.test('a large request over TLS is forwarded while the previous response is still being written', { skip }, async t => {
+  const until = async (condition: () => boolean): Promise<void> => {
+    for (const untilMs = performance.now() + 60_000; !condition() && performance.now() < untilMs; ) await sleep(5)
+  }
+  const { server } = await ensurePki({ directory: t.testdir(), nowMs: Date.now() })
+  const { moved } = await harness.askOrThrow<typeof routed>('route', { address, hosts, certificates: [{ host: 'shop', ...server }] })
+  let accepted: net.Socket | undefined
+  subscribe('http.server.request.start', ({ socket }) => (accepted ??= socket))
+  const socket = tls.connect({ host: address, port: moved[1]?.to.port ?? 443, servername: 'shop', rejectUnauthorized: false })
+  t.teardown(() => socket.destroy())
+  seen.length = 0
+  // The client does not read, so this response fills the router's buffer.
+  socket.on('error', () => undefined).write(request('GET /huge'))
+  let written = 0
+  await until(() => {
+    const before = written
+    written = accepted?.bytesWritten ?? 0
+    return accepted?.writableNeedDrain === true && written === before
+  })
+  socket.write(request('POST /a', ['Content-Length: 100000'], 'x'.repeat(100_000)))
+  await until(() => seen.length > 1 || accepted.destroyed)
+  t.equal(seen[1]?.length, 'POST /a '.length + 100_000)
 })
