@@ -4,7 +4,7 @@ import t from 'tap'
 import { catalogue } from '../../lib/faults/index.js'
 import { isLong } from '../long.js'
 import { variants } from './effects/expectations.js'
-import { runFaultMatrix } from './effects/fault-matrix.js'
+import { runCell, runFaultMatrix } from './effects/fault-matrix.js'
 import { simulatorBackend } from './effects/simulator-backend.js'
 
 t.test('the table of expected effects covers every fault in the catalogue', async t => {
@@ -17,3 +17,12 @@ t.test('the table of expected effects covers every fault in the catalogue', asyn
 t.test('each fault shows its effect, is rejected, or warns', { timeout: 600_000 }, t =>
   runFaultMatrix(t, 'simulator', async () => simulatorBackend(), isLong ? /^/ : /(down|pause|partition|slow) on (node|pod)$/)
 )
+
+t.test('an injection that breaks does not count as a rejection', async t => {
+  const cell = { name: 'pause', target: 'pod', variant: { on: {} }, fault: { action: 'pause', targets: ['pod/victim'] } } as const
+  const testbed = { clear: () => undefined, backend: { inject: () => Promise.reject(new Error('timed out')) } }
+  await t.rejects(
+    runCell(cell, async () => testbed as never, undefined),
+    /timed out/
+  )
+})

@@ -3,7 +3,7 @@
 // their titles.
 
 import type { Test } from 'tap'
-import { catalogue, type FaultKind, type Injected, readFault } from '../../../lib/faults/index.js'
+import { catalogue, FaultError, type FaultKind, type Injected, readFault } from '../../../lib/faults/index.js'
 import { rows } from '../table/table.js'
 import { type Expectation, inComponents, type TargetKind, targets, type Variant, variants } from './expectations.js'
 import { type Outcome, outcomeOf, record } from './record-and-tabulate-outcomes.js'
@@ -24,6 +24,14 @@ interface MatrixCell {
 const roundsMax = 25
 /** How many rounds to wait for a symptom that a warning says may not appear. */
 const excusedRoundsMax = 7
+
+/** Any other error, such as a timeout or a missing pod, fails the cell. */
+const unsuitableTargetReasons = [
+  /is not a node|is not on a machine that can fail/,
+  /has no power of its own|no link of its own|cannot be kept down/,
+  /does not run a store member|applies only to a store member|has mounted no faulty volume/,
+  /^there is no .*machine "(dns|worker-1\/kube-proxy)"/
+]
 
 /** When these faults target a component, they affect its whole machine. The tests in ../table cover that. */
 const affectsWholeMachine = ({ targetType }: FaultKind, target: string): boolean =>
@@ -74,7 +82,7 @@ export async function runFaultMatrix(t: Test, runtime: string, start: () => Prom
   }
 }
 
-async function runCell(
+export async function runCell(
   cell: MatrixCell,
   prepareTestbed: (cell: MatrixCell) => Promise<Testbed>,
   running: Testbed | undefined
@@ -82,14 +90,18 @@ async function runCell(
   const { fault, variant, target } = cell
   try {
     readFault(fault)
-  } catch {
-    return 'rejected'
+  } catch (error) {
+    if (error instanceof FaultError) return 'rejected'
+    throw error
   }
   const expectation = variant.on[target]
   const testbed = (expectation === undefined && running) || (await prepareTestbed(cell))
   const { backend } = testbed
   testbed.clear()
-  const injected: Injected | undefined = await backend.inject(fault).catch(() => undefined)
+  const injected: Injected | undefined = await backend.inject(fault).catch((error: Error) => {
+    if (unsuitableTargetReasons.some(reason => reason.test(error.message))) return undefined
+    throw error
+  })
   if (injected === undefined) return 'rejected'
   if (expectation === undefined) throw new Error('the cell is empty: the fault was accepted, and expectations.ts does not say what it does')
   if (variant.trigger) await backend.inject(variant.trigger)
