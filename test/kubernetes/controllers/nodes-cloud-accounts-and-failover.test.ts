@@ -191,6 +191,27 @@ t.test('an aggregated ClusterRole has the rules of the roles it selects, and los
   t.pass()
 })
 
+t.test("the firewall knows a Service's IPv6 backend by the pod's primary address", async t => {
+  let backends: object[] = []
+  const fence = (_ctx, _state, { services }): void => {
+    backends = services['TCP fd00::a:80'] ?? []
+  }
+  const cluster = new ControllerTestCluster({ seed: 1, manager: { options: { fabric: 'net/fabric' } } })
+  cluster.world.start('net/fabric', { name: 'fabric', init: () => ({}), on: { fence } }, {})
+  cluster.world.killThread('worker/node')
+  const metadata = { namespace: 'default', name: 'web', labels: { 'kubernetes.io/service-name': 'web' } }
+  const ports = [{ port: 80 }]
+  cluster.call(function* (client) {
+    const status = { phase: 'Running', podIP: '10.0.0.2', podIPs: [{ ip: '10.0.0.2' }, { ip: 'fd00::2' }] }
+    yield* client.create(resources.pods, { metadata, spec: { containers: [] }, status })
+    yield* client.create(resources.services, { metadata, spec: { clusterIP: 'fd00::a', ports } })
+    yield* client.create(resources.endpointSlices, { metadata, addressType: 'IPv6', ports, endpoints: [{ addresses: ['fd00::2'] }] })
+    yield* client.create(resources.networkPolicies, { metadata, spec: { podSelector: {} } })
+  })
+  cluster.until('the firewall has the Service', () => backends.length > 0)
+  t.strictSame(backends, [{ address: '10.0.0.2', port: 80 }])
+})
+
 t.test('a restarted controller manager reacts to objects that were deleted while it was down', async t => {
   const firewalls = []
   const fabric = { name: 'fabric', init: () => ({}), on: { fence: (_ctx, _state, firewall) => void firewalls.push(firewall) } }
