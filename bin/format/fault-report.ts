@@ -43,7 +43,7 @@ export function milestoneLines({ isHarm, mayElect, mayBeNoticed, fromUs, untilUs
   const after = (us: number): string => `after ${formatDurationUs(us - fromUs)}`
   const lines: string[] = []
   if (isHarm && noticedUs !== undefined) lines.push(`noticed ${after(noticedUs)}`)
-  else if (mayBeNoticed) lines.push('not noticed: there was no election, and no node or workload was marked')
+  else if (mayBeNoticed) lines.push('not noticed: no election ran, and no node or workload was marked unhealthy')
   if (leader !== undefined) lines.push(`new leader ${after(leader.atUs)}: ${leader.address}`)
   else if (mayElect) lines.push('no new leader')
   const reason = write.failure === undefined ? '' : `: ${toPrintableLine(write.failure)}`

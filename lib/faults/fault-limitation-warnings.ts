@@ -75,5 +75,5 @@ function externalNodeWarnings({ hit }: ResolvedFault, { foreign = [] }: FaultTop
   const names = hit.sides.flat().filter(name => foreign.some(node => node.name === name))
   return names.length === 0
     ? []
-    : [`only the link to the API is cut: the pods of ${formatNames(names)} go on, and other machines reach them`]
+    : [`only the link to the API is cut: the pods of ${formatNames(names)} keep running, and other machines still reach them`]
 }

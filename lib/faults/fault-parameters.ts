@@ -52,7 +52,7 @@ const parametersByTargetType: Readonly<Record<TargetType, readonly (readonly [na
   node: [['node', 'a node, a glob, zone/a, or a comma-separated list']],
   link: [
     ['target', `${machinesHelp}; ${podsHelp}`],
-    ['other', 'default: all others']
+    ['other', 'the other end of the link; default: all others']
   ],
   pod: [['pod', podsHelp]],
   'future pod': [['pod', podsHelp]],

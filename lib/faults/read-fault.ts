@@ -29,7 +29,8 @@ export function readFault(value: unknown): Fault {
   const fault = { action, targets: readTargets(kind, targets), ...readOptions(kind, rawOptions), ...readId(id) } as Fault
   if (!('seed' in kind.options) && fault.seed !== undefined && fault.pick === undefined)
     throw new FaultError('seed has no effect without pick: add pick, or remove seed', ['seed'])
-  if (fault.pick !== undefined && fault.targets.length === 0) throw new FaultError('there is no target to pick from', ['pick'])
+  if (fault.pick !== undefined && fault.targets.length === 0)
+    throw new FaultError('there is no target to pick from: name one, or remove pick', ['pick'])
   kind.check?.(fault)
   return fault
 }

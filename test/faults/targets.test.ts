@@ -118,7 +118,7 @@ t.test('the error for an invalid target explains it and suggests the closest mat
     ['part', 'worker-4/*', /nothing that matches .* is running/],
     ['part', 'apiserver', /is on 2 machines: name control-0\/apiserver, or '\*\/apiserver' for all/],
     ['part', 'kubelet:leader', /kubelet has no leader election/],
-    ['part', 'zone/c', /there is no zone "c": a, b/],
+    ['part', 'zone/c', /there is no zone "c": the zones are a, b/],
     ['part', 'zone/a', /cannot pick 3: zone\/a matches only 2/, { pick: 3 }],
     ['machine', 'worker-9', /there is no machine "worker-9"/],
     ['machine', 'fabric', /not on a machine that can fail/],

@@ -30,14 +30,14 @@ const cases: [string, object, object, ...string[]][] = [
     { action: 'kill', targets: ['worker-1'], power: true },
     { runtimes: ['runc'] },
     'the volumes of real containers lose no unsynced data',
-    'to lose it, use claims of the StorageClass faulty'
+    'to test that loss, use claims of the StorageClass faulty'
   ],
   [
     'a power loss of only the container runtime also warns about volumes',
     { action: 'kill', targets: ['worker-1/runc'], power: true },
     { runtimes: ['runc'], parts: [{ address: 'worker-1/runc', thread: 'worker-1/runc', role: 'runc', state: 'running' }] },
     'the volumes of real containers lose no unsynced data',
-    'to lose it, use claims of the StorageClass faulty'
+    'to test that loss, use claims of the StorageClass faulty'
   ],
   ['slow warns about what the kernel skips', { action: 'slow', targets: ['worker-1'] }, { runtimes: ['runc'] }, firstPacket, twoHops],
   ['a pod has no NodePort', { action: 'reorder', ...web }, { runtimes: ['runc'] }, firstPacket],

@@ -65,7 +65,9 @@ export async function runExperiment(file: string, options: ExperimentOptions): P
     const acceptedIds = readAcceptedIds(options)
     const experiment = readExperimentFile(file, createReader(options))
     if (options.history !== undefined && experiment.workload === undefined)
-      throw new ExperimentError('--history saves the operations of a `workload`, and this experiment has none')
+      throw new ExperimentError(
+        '--history saves the operations of a `workload`, and this experiment has none: add one, or remove --history'
+      )
     seed = options.seed ?? experiment.seed ?? seedDefault
     const run = options.sim === true || experiment.simulator !== undefined ? executeInSimulator : executeOnThreads
     report = await run({ ...experiment, recordsTimeline: true }, options, {

@@ -74,7 +74,12 @@ const addScenarioOptions = (command: Command): Command =>
     .option('--scenarios <list>', `comma-separated scenarios to run: ${scenarioNames}; default: all`, parseScenarios)
     .option('--workload <file>', 'check data in the scenarios with this workload (docs/reference/scenarios.md)', parseFilePath)
     .option('--save <directory>', 'save the scenarios as experiment files', parseFilePath)
-    .addOption(new Option('--runtime <name>', 'run the scenarios on threads, with these containers').choices(['stand-in', 'runc']))
+    .addOption(
+      new Option('--runtime <name>', 'run the scenarios in a live cluster, with imitated (stand-in) or real (runc) containers').choices([
+        'stand-in',
+        'runc'
+      ])
+    )
     .option('--nodes <n>', 'number of nodes in the scenarios; default: 3, or what the manifests need', integerParser(2, nodesMax))
     .option('--zones <n>', 'number of zones in the scenarios; default: 3', integerParser(1, nodesMax))
     .option(
@@ -113,7 +118,13 @@ export const define = (command: Command): void =>
     .option('--html <file>', 'write a page that plots latency and failures', parseFilePath)
     .option('--junit <file>', 'write the report as JUnit XML', parseFilePath)
     .optionsGroup('Manifests and random faults:')
-    .addOption(durationOption('--for <duration>', 'how long to inject random faults, or each node and DNS fault of a scenario', 60_000))
+    .addOption(
+      durationOption(
+        '--for <duration>',
+        'how long to inject random faults; if given with manifests, how long each node or DNS fault lasts',
+        60_000
+      )
+    )
     .option(
       '--probe <service>',
       'call service/NAME[.NAMESPACE][:PORT][/PATH] continuously and report its outages; also takes an experiment’s probe as a YAML map; repeatable',
@@ -131,7 +142,7 @@ export const define = (command: Command): void =>
       'where to save the history of --check or a workload; default: saved only after a failure',
       parseFilePath
     )
-    .addOption(new Option('--keep', 'leave the cluster running; of several, the first that does not pass').conflicts('sim'))
+    .addOption(new Option('--keep', 'leave the cluster running; with scenarios, keep the first one that does not pass').conflicts('sim'))
     .addOption(outputOption())
     .helpOption('-h, --help', 'show this help')
     .action((files: readonly string[], options: ChaosRunOptions & ScenarioOptions) => run(command, files, options))
@@ -185,7 +196,8 @@ function kindOf([file, ...others]: readonly string[], isGiven: (option: string) 
 
 function describeMisplacement(kind: RunKind, option: string): string {
   if (kind === 'experiment') return 'cannot be used with an experiment file, which defines its own faults and checks'
-  if (kind === 'manifests') return 'does not apply to the standard scenarios: to change more, edit the files of --save'
+  if (kind === 'manifests')
+    return 'does not apply to the standard scenarios: to change them, write them out with --save and edit those files'
   if (option !== 'values' && optionsByKind.experiment.includes(option)) return 'only applies to an experiment: pass an experiment file'
   return 'only applies to manifests: pass a file, a folder, or - for standard input'
 }

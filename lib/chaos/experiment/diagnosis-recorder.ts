@@ -32,7 +32,7 @@ const finalResources = [
   'mutatingwebhookconfigurations',
   'validatingwebhookconfigurations'
 ]
-const fullMessage = 'the pods changed too often for a diagnosis'
+const fullMessage = 'the pods changed too often for a diagnosis: shorten the run, or remove `diagnose`'
 /** Kubernetes notices a lost node after up to 55 s, and evicts its pods five minutes later. */
 export const evictionMs = 355_000
 

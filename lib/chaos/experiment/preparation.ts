@@ -35,7 +35,7 @@ const awaitedKinds = ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'P
 export function* prepare(experiment: Experiment, context: ExperimentContext, warnings: string[]): Task<void> {
   const { host, objects: client, observer, probers } = context
   if (experiment.simulator !== undefined && host.name !== 'simulator')
-    throw new ExperimentRunError('this cluster runs on threads: remove the field, or run the experiment in the simulator', 'simulator')
+    throw new ExperimentRunError('this field applies only in the simulator: remove it, or use `kabuki chaos run --sim`', 'simulator')
   const steps = flattenSteps(experiment.steps)
   // A step may create pods that later steps target, so the host validates those later steps only when they run.
   const firstWriteIndex = steps.findIndex(({ verb }) => ['apply', 'patch', 'run'].includes(verb))

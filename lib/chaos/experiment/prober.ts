@@ -87,11 +87,15 @@ export class ExperimentProber {
     if (this.#host.name === 'simulator') {
       const mayChange = !this.#hasModel && steps.some(({ verb }) => verb === 'apply' || verb === 'patch')
       if (typeof call !== 'string' && (mayChange || call.path !== '/' || (call.statuses ?? call.body) !== undefined))
-        warnings.push('the simulator runs no server, so it did not check the port, path, status or body: run it on threads too')
+        warnings.push(
+          'the simulator runs no server, so it did not check the port, path, status or body: also use `kabuki chaos run` without --sim'
+        )
       if (typeof call !== 'string' && mayChange)
         warnings.push('simulated containers listened at once: to test readiness probes, add `simulator: { listenAfter: 3s }`')
       if (latencyMs.some(({ bounds }) => isBounded(bounds)))
-        warnings.push('latency in the simulator does not include the time that a server computes: run it on threads too')
+        warnings.push(
+          'latency in the simulator does not include the time that a server computes: also use `kabuki chaos run` without --sim'
+        )
     }
     return warnings.map(warning => `${name}: ${warning}`)
   }

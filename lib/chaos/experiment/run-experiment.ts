@@ -321,6 +321,8 @@ export class ExperimentRun {
   #unfiredRuleNotes(): string[] {
     const unfired = new Set(this.#faults?.filter(({ hits }) => hits === 0).map(({ id }) => id))
     const injections = this.#context.executor.injections.filter(({ response }) => unfired.has(response.value?.id ?? ''))
-    return injections.map(({ step }) => formatProblemAt(this.#experiment, step.path, 'this rule never fired'))
+    return injections.map(({ step }) =>
+      formatProblemAt(this.#experiment, step.path, 'this rule never fired, so it tested nothing: check its filters')
+    )
   }
 }

@@ -154,7 +154,7 @@ export class OutageTracker {
   #missedWarnings(): string[] {
     const missed = this.#faults.filter(({ isProbed, atMs, untilMs }) => !isProbed && untilMs > atMs + instantFaultMs)
     const names = [...new Set(missed.map(({ text }) => `\`${text}\``))]
-    return names.length === 0 ? [] : [`no call was made during ${firstNames(names, listedMissedFaultsMax)}: lower \`every\``]
+    return names.length === 0 ? [] : [`no call was made during ${firstNames(names, listedMissedFaultsMax)}: lower the probe's \`every\``]
   }
 
   #storeOutage(outage: Outage): void {

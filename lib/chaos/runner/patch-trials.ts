@@ -75,7 +75,7 @@ export async function tryPatches(
     for (const patch of patches) if (next.rejections.has(patch.findingId)) giveUp(patch, next.rejections.get(patch.findingId) ?? '')
     patches = next.patches
   }
-  for (const patch of patches) giveUp(patch, 'only beside patches that failed')
+  for (const patch of patches) giveUp(patch, 'only together with patches that failed, so its own effect is unknown')
   return { offered: [], byFinding }
 }
 

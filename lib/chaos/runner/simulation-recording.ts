@@ -34,8 +34,9 @@ export class SimulationRecording {
         formatTraceLine({ what: 'trace', version: traceVersion, source: 'simulator', title, beganMs: 0 }),
         ...this.#records.map(formatTraceLine)
       ])
-      if (this.#messageCount >= messagesMax) files.warnings.add('a trace of this size has no messages')
-      if (this.#records.length >= recordsMax) files.warnings.add(`a trace ends after ${recordsMax} records`)
+      if (this.#messageCount >= messagesMax)
+        files.warnings.add('the trace leaves out the messages between actors, because there were too many')
+      if (this.#records.length >= recordsMax) files.warnings.add(`the trace was cut off at the limit of ${recordsMax} records`)
       return { files: folder, warnings: [...files.warnings].map(warning => `debug files: ${warning}`) }
     } catch (error) {
       return { warnings: [`debug files: ${(error as Error).message}`] }

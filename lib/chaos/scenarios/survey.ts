@@ -196,7 +196,7 @@ function* chooseProbes(
     if (broken !== undefined) throw new Error(`there is nothing to call, because ${broken}: correct it, or add --probe or --workload`)
     warnings.push('There was no Service to call, so the scenarios only checked that the pods return.')
   }
-  if (unprobed.length > 0) warnings.push(`These were not called: ${firstNames(unprobed, listedNamesMax)}.`)
+  if (unprobed.length > 0) warnings.push(`These Services were not called: ${firstNames(unprobed, listedNamesMax)}.`)
   const every = `${host.name === 'simulator' ? 100 : 100 * Math.min(10, Math.ceil((10 * count) / callsPerSecond[settings.workload === undefined ? 'alone' : 'withWorkload']))}ms`
   return [...chosen.map(probe => ({ ...probe, every })), ...settings.probes.map(({ fields }) => fields)]
 }

@@ -43,7 +43,7 @@ export function untestedWarnings(
     settings.workload === undefined && settings.host === 'threads' && 'No data was checked. Add --workload.',
     ran('replica-lag', 'pod-pauses') &&
       possiblePrimaries({ workloads, primaryServices }).length > primariesMax &&
-      `Only ${primariesMax} pods were tried as the primary. To name it with podFrom, edit the files of --save.`,
+      `Only ${primariesMax} pods were tried as the primary. To choose the primary, write the scenarios out with --save and use podFrom in them.`,
     hasShortGrace && describeNodeLoss(settings),
     about(
       returnedEarly,
@@ -63,7 +63,7 @@ export function untestedWarnings(
     ran('rollout') &&
       about(
         workloads.filter(workload => !canRollOut(workload)).map(nameOf),
-        list => `The rollout left out what does not roll out by itself: ${list}.`
+        list => `The rollout skipped these, because a changed template does not replace all their pods: ${list}.`
       ),
     selected.length < scenarios.length && 'Only the chosen scenarios ran.'
   ]

@@ -83,15 +83,26 @@ export const api: FaultKind<'api', ApiFaultOptions> = {
     share: { type: 'share', flag: 'share', help: 'fire on this fraction of the matches, chosen at random' },
     seed: { type: 'integer', flag: 'seed', help: 'seed for the choice of --share', min: 0, max: 2 ** 32 - 1 },
     fail: { type: 'integer', flag: 'fail', help: `store nothing, and respond with one of ${codes.join(', ')}`, min: 400, max: 599 },
-    retryAfterMs: { type: 'duration', flag: 'retry-after', help: 'the Retry-After of a 429 (1s) or a 503', min: 1_000, max: delayMsMax },
+    retryAfterMs: {
+      type: 'duration',
+      flag: 'retry-after',
+      help: 'the Retry-After header for --fail 429 or 503; default: 1s for 429',
+      min: 1_000,
+      max: delayMsMax
+    },
     loseAnswer: { type: 'flag', flag: 'lose-answer', help: 'store the write, then respond with 504' },
     reset: { type: 'flag', flag: 'reset', help: 'store the write, then reset the connection' },
     delayMs: { type: 'duration', flag: 'delay', help: 'delay each request, or each event with --watch hold', min: 1, max: delayMsMax },
-    hold: { type: 'choice', flag: 'hold', help: 'hold requests before or after the commit, until `release`', choices: ['before', 'after'] },
+    hold: {
+      type: 'choice',
+      flag: 'hold',
+      help: 'hold requests until `chaos release`, before or after they are stored',
+      choices: ['before', 'after']
+    },
     watch: { type: 'choice', flag: 'watch', help: 'what to do to watches', choices: [...watchEffects, 'gap', 'drop'] },
     before: { type: 'integer', flag: 'before', help: 'with --watch expire: only watches from an older revision', min: 1, max: revisionMax },
-    stale: { type: 'integer', flag: 'stale', help: 'lists with resourceVersion=0 lack the last n changes', min: 1, max: 1024 },
-    asOf: { type: 'integer', flag: 'as-of', help: 'lists with resourceVersion=0 show the state at this revision', min: 1, max: revisionMax }
+    stale: { type: 'integer', flag: 'stale', help: 'leave the last n changes out of lists with resourceVersion=0', min: 1, max: 1024 },
+    asOf: { type: 'integer', flag: 'as-of', help: 'serve lists with resourceVersion=0 from this revision', min: 1, max: revisionMax }
   },
   check(fault) {
     checkEffect(fault)

@@ -16,7 +16,7 @@ export const drift: FaultKind<'drift', { readonly rate: number }> = {
     rate: {
       type: 'number',
       flag: 'rate',
-      help: '2 is twice as fast, 0.5 is half as fast',
+      help: 'the speed of the clock: 2 is twice as fast, 0.5 is half as fast',
       min: clockRateMin,
       max: clockRateMax,
       isRequired: true

@@ -18,7 +18,7 @@ export const skew: FaultKind<'skew', { readonly byMs: number }> = {
     byMs: {
       type: 'duration',
       flag: 'by',
-      help: 'how far ahead; -5m sets it back',
+      help: 'how far to set the clock ahead, such as 5m; -5m sets it back',
       min: -clockOffsetMsMax,
       max: clockOffsetMsMax,
       isRequired: true

@@ -7,7 +7,7 @@ import { formatLinkEnds } from '../message-formatting.js'
 
 export const heal: FaultKind<'heal', { readonly all?: boolean }> = {
   name: 'heal',
-  summary: 'end faults; a kill or pause needs its id or --all',
+  summary: 'end faults; to end a kill or pause, pass its id or --all',
   targetType: 'link',
   endsFaults: true,
   supportsExternalNodes: true,

@@ -92,7 +92,7 @@ function volumeWarnings({ hit }: ResolvedFault, topology: FaultTopology): string
   const faulty = (topology.faultyVolumes ?? []).filter(({ machine }) => machines.includes(machine))
   const syncWarnings = faulty.every(({ detectsSync }) => detectsSync)
     ? []
-    : ['data that only sync or syncfs saved is lost too: install perl']
+    : ['without perl, kabuki misses sync and syncfs calls and loses their data: install perl']
   if (faulty.length > 0) return ['only claims of the StorageClass faulty lose data', ...syncWarnings]
   const warnings = runtimeWarnings(
     { ...hit, machines },
@@ -101,7 +101,7 @@ function volumeWarnings({ hit }: ResolvedFault, topology: FaultTopology): string
     containers => `the volumes of ${containers} lose no unsynced data`
   )
   const hasFaultyClass = warnings.length > 0 && topology.runtimes?.includes('runc') === true
-  return hasFaultyClass ? [...warnings, 'to lose it, use claims of the StorageClass faulty'] : warnings
+  return hasFaultyClass ? [...warnings, 'to test that loss, use claims of the StorageClass faulty'] : warnings
 }
 
 function isRepeatedPodKill({ fault, hit }: ResolvedFault<KillOptions>): boolean {

@@ -45,7 +45,9 @@ export function containerWarnings({ fault, hit }: ResolvedFault<ContainerFilter>
 
 /** Rejects `--container` on a fault whose target is not a pod. */
 export const containerOptionRejection = ({ fault }: ResolvedFault<ContainerFilter>): string | undefined =>
-  fault.container === undefined ? undefined : `--container applies to pods, and ${fault.targets[0]} is not a pod`
+  fault.container === undefined
+    ? undefined
+    : `--container applies to pods, and ${fault.targets[0]} is not a pod: name a pod, or remove --container`
 
 export const runningPodsOf = ({ fault, hit }: ResolvedFault<ContainerFilter>): readonly PodInfo[] =>
   hit.pods.filter(pod => selectedContainers(pod, fault).some(({ isRunning }) => isRunning))

@@ -70,7 +70,7 @@ function resolveZone(zone: string, { machines }: FaultTopology, { includesDown, 
   if (zones.length === 0)
     throw new FaultError('no node is in a zone: start the cluster with --zones, or label nodes topology.kubernetes.io/zone')
   const found = machines.filter(machine => machine.zone !== undefined && matchesGlob(zone, machine.zone))
-  if (found.length === 0) throw new FaultError(`there is no zone ${JSON.stringify(zone)}: ${formatNames(zones)}`)
+  if (found.length === 0) throw new FaultError(`there is no zone ${JSON.stringify(zone)}: the zones are ${formatNames(zones)}`)
   const eligible = found.filter(({ isGone }) => includesDown || outlastsRestart || isGone !== true)
   return (eligible.length > 0 ? eligible : found).map(({ name }) => name)
 }

@@ -94,7 +94,7 @@ function resolveMachines(kind: TargetingRules, fault: TargetedFault, index: numb
   const rejectionOf = (name: string): string | undefined => {
     const machine = machinesByName.get(name)
     if (machine === undefined)
-      return `${fault.targets[index]} is not on a machine that can fail: ${formatNames([...machinesByName.keys()])}`
+      return `${fault.targets[index]} is not on a machine that can fail: name one of ${formatNames([...machinesByName.keys()])}`
     if (machine.isGone === true && isPicked) return `${name} was terminated: \`kabuki chaos resume ${name}\` starts a new instance`
     return targetType === 'node' && !machine.isNode ? `${name} is not a node: \`kubectl get nodes\` lists them` : undefined
   }

@@ -179,7 +179,7 @@ export class ComponentFaults {
     const [component] = parts
     if (kind !== 'actor' || component === undefined) return
     if (component.thread === mainThread && component.actor !== 'supervisor')
-      throw new Error(`${name} carries out commands and cannot be paused`)
+      throw new Error(`${name} carries out commands and cannot be paused: name a machine or a component`)
     if (component.actor !== 'container') return
     const report = await this.#options.runtime.where.of(name)?.report()
     if (report?.actors.some(({ address }) => address === `${name}:shell` || address === `${name}:program`) === true)
@@ -245,7 +245,7 @@ export class ComponentFaults {
     const runc = `${machineOf(name)}/runc`
     if (name.endsWith('/containers') && this.stateOf(runc) === 'running')
       throw new Error(`${name} is not running: to hit real containers, name ${runc}`)
-    throw new Error(`${name} is not running: \`kabuki status --all\` shows what is`)
+    throw new Error(`${name} is not running: \`kabuki status --all\` lists the running actors`)
   }
 
   async #killAll(threads: readonly string[], actors: readonly string[], reason: string): Promise<void> {

@@ -67,7 +67,7 @@ t.test('a failing step cancels parallel and later steps, and the injected faults
   - fault: { action: kill, targets: [store] }`)
   t.strictSame(results(report), ['step passed', 'step skipped', 'step failed', 'step skipped', 'eventually skipped'])
   t.strictSame(report.deeds, ['api', 'heal'])
-  t.strictSame(report.notes, ['x.yaml:3: steps[0]: this rule never fired'])
+  t.strictSame(report.notes, ['x.yaml:3: steps[0]: this rule never fired, so it tested nothing: check its filters'])
 })
 
 t.test('an unknown target is rejected before the first fault is injected', async t => {

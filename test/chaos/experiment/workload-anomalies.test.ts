@@ -117,7 +117,7 @@ t.test("a workload's files are inlined with Unix line ends, and its new fields a
     readWorkloadFile('w.yaml', fileOf({ files: ['lib/a.sh'] }), name => `${name}\r\n`),
     { files: { 'a.sh': /^lib\/a.sh\n$/ } }
   )
-  t.throws(() => readWorkloadFile('w.yaml', fileOf({ files: ['a/x', 'b/x'] }), String), /names must differ/)
+  t.throws(() => readWorkloadFile('w.yaml', fileOf({ files: ['a/x', 'b/x'] }), String), /must have different names/)
   const cases = [
     [fileOf({ client: 'x' }), 'workload.write: cannot be combined with `client`'],
     [fileOf({ tolerate: ['duplicates'] }), 'a set can only tolerate lost, stale, duplicated'],

@@ -99,7 +99,7 @@ t.test('a probe warns if a timed fault started and ended between two calls', asy
   stats.recordFault({ text: 'refused', atMs: 100 })('never')
   stats.recordFault({ text: 'seen', atMs: 600 })(1_500)
   for (const atMs of [0, 1_000]) stats.recordCall(atMs, { isAnswered: true, why: '' })
-  t.strictSame(stats.report().warnings, ['no call was made during `missed`: lower `every`'])
+  t.strictSame(stats.report().warnings, ["no call was made during `missed`: lower the probe's `every`"])
 })
 
 const probe = { text: '', namespace: 'default', name: 'web', path: '/' }

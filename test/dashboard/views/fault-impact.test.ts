@@ -63,7 +63,7 @@ t.test('the impact report for a killed leader gives the time to detection, a new
 t.test('the impact report lists the recovery milestones that were never reached', async t => {
   const impact = impactOf(election.slice(0, 1), null, kill, rejected)
   t.strictSame(reportLines(impact, ['kill-1']), [
-    'not noticed: there was no election, and no node or workload was marked',
+    'not noticed: no election ran, and no node or workload was marked unhealthy',
     'no new leader',
     'no write succeeded in 5 s: connection refused',
     'not recovered after 5 s:',

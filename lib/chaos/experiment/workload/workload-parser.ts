@@ -86,7 +86,7 @@ function readFiles(fields: ConfigReader, loadText: TextLoader | undefined): Reco
     }
   }
   const files = isMap(fields.raw('files')) ? Object.entries(readStringMap(fields.map('files'))) : fields.texts('files').flatMap(load)
-  if (new Map(files).size < files.length) fields.fault('files', 'go into one folder, so their names must differ')
+  if (new Map(files).size < files.length) fields.fault('files', 'must have different names, because they are copied into one folder')
   for (const [name, text] of files) {
     if (!/^[\w.-]+$/.test(name)) fields.fault('files', `${JSON.stringify(name)} needs a name of letters, digits, ".", "-" and "_"`)
     if (text.includes('\0')) fields.fault('files', `${name} is not text: put it into the image`)
