@@ -145,7 +145,7 @@ t.test('a cluster withstands bad input', { timeout: 600_000 }, async t => {
 
   await t.test('a watch from an expired resource version ends with 410', async t => {
     const { json: start } = await send({ path: configMaps })
-    // A write that timed out is indeterminate, as when a busy machine makes the store elect a leader. A client repeats it.
+    // A create gets a 504 if the store stalls for a second, because the API server cannot safely send it again. A client repeats it.
     const write = async (name: string, round: number, mayRepeat = true): Promise<RawResponse> => {
       const request = { headers: json, body: configMapJson(name, { data: { i: String(round) } }) }
       const updated = await send({ ...request, method: 'PUT', path: `${configMaps}/${name}` })

@@ -65,8 +65,7 @@ export async function runFaultMatrix(t: Test, runtime: string, start: () => Prom
     return testbed
   }
   t.teardown(() => testbed?.backend.stop())
-  const [share, shares] = (process.env.SHARE ?? '1/1').split('/').map(Number)
-  for (const cell of allCells.filter((_, index) => Math.floor((index * shares) / allCells.length) === share - 1)) {
+  for (const cell of allCells) {
     const title = `${runtime}: ${cell.name} on ${cell.target}`
     if (!selected.test(title) || !new RegExp(process.env.ONLY ?? '').test(title)) continue
     const outcome = await runCell(cell, prepareTestbed, testbed).catch((error: Error) => error)
