@@ -10,7 +10,12 @@ export interface RecordedRun {
   /** The step that this run left out. It is set in the fault-free control run for a plan that hides a step from the operator. */
   readonly omitted?: string
   /** Unset if the fault did not fire. `revision` is the store's revision when the fault began. */
-  readonly fired?: { readonly step: string; readonly revision: number }
+  readonly fired?: {
+    readonly step: string
+    readonly revision: number
+    /** What the plan should have held, but did not. The rest of its fault can still cause a finding, but the plan cannot pass. */
+    readonly missed?: 'event' | 'write'
+  }
   /** A run stops after the first step that ends in a wrong state, or a few steps after its fault. */
   readonly steps: readonly RecordedStep[]
   /** The operator exits that the runner did not cause. Like a kubelet, the runner restarts the operator, but only a few times. */

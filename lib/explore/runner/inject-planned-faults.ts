@@ -43,6 +43,7 @@ const leaseMsMax = 180_000
 const headStartMs = 2_000
 /** The time that a cache gets to process the events that were held back. */
 const catchUpMs = 300
+const namedTargetsMax = 16
 
 async function killAfterWrite(runner: StepRunner, plan: Plan): Promise<void> {
   const rule = await addWriteRule(runner, plan, { hold: 'after' })
@@ -65,10 +66,15 @@ async function failWrite(runner: StepRunner, plan: Plan, effect: ApiRuleOptions)
 
 async function delayWatch(runner: StepRunner, plan: Plan): Promise<void> {
   let hold: RuleHandle | undefined
+  let hasHeldWrite = false
   let started = { revision: 0, atMs: 0 }
   const fallBehind = async (): Promise<void> => {
     started = { revision: runner.recorder.revision, atMs: Date.now() }
     hold = await addRule(runner, { resource: plan.resource as string, watch: 'hold' })
+  }
+  const wake = async (): Promise<void> => {
+    hasHeldWrite = true
+    await hold?.heal()
   }
   if (plan.write === undefined) await fallBehind()
   else {
@@ -76,14 +82,18 @@ async function delayWatch(runner: StepRunner, plan: Plan): Promise<void> {
     runner.onRuleFired(write, async () => {
       await fallBehind()
       // The held write has already passed the rules that lack `changes`, so the new rule matches the following write.
-      if (plan.wakes) await duringNextWrite(runner, () => hold?.heal())
+      if (plan.wakes) await duringNextWrite(runner, wake)
       await write.heal()
     })
   }
   await runner.startStep()
   await waitUntilIdle(runner, staleCacheMs)
-  await hold?.heal()
-  if (hold !== undefined && hasChanged(runner, plan.resource, started.revision)) runner.recordFired(started.revision, started.atMs)
+  await runner.endFault()
+  if (hold !== undefined && hasChanged(runner, plan.resource, started.revision)) {
+    runner.recordFired(started.revision, started.atMs)
+    if ((await hold.missed()) === 0) runner.recordMissed('event')
+    else if (plan.wakes && !hasHeldWrite) runner.recordMissed('write')
+  }
   await runner.finishStep()
 }
 
@@ -177,16 +187,18 @@ function serveStaleList(runner: StepRunner, plan: Plan): Promise<void> {
     const hold = await addRule(runner, { resource, watch: 'hold' })
     const { revision } = runner.recorder
     const atMs = Date.now()
-    let catchingUp: Promise<unknown> | undefined
-    const catchUp = (): Promise<unknown> => {
-      catchingUp ??= staleRule.heal().then(() => hold.heal())
-      return catchingUp
-    }
-    if (plan.wakes) await duringNextWrite(runner, catchUp)
+    let hasHeldWrite = false
+    if (plan.wakes)
+      await duringNextWrite(runner, async () => {
+        hasHeldWrite = true
+        await staleRule.heal()
+        await hold.heal()
+      })
     await runner.operator.start()
     await waitUntilIdle(runner, staleCacheMs)
-    await catchUp()
+    await runner.endFault()
     if ((await staleRule.hits()) > 0) runner.recordFired(revision, atMs)
+    if (plan.wakes && !hasHeldWrite) runner.recordMissed('write')
   })
 }
 
@@ -194,14 +206,27 @@ function serveStaleList(runner: StepRunner, plan: Plan): Promise<void> {
  * Holds the operator's next write while its cache catches up, so that one reconcile starts with stale data and ends
  * with current data.
  */
-async function duringNextWrite(runner: StepRunner, catchUp: () => unknown): Promise<void> {
-  const resource = [foregroundResources, ...[...runner.recorder.leaderLocks.values()].map(lock => `-${lockResourceOf(lock)}`)].join()
-  const write = await addRule(runner, { verb: 'create,update,patch,delete', resource, hold: 'before', times: 1 })
-  runner.onRuleFired(write, async () => {
+async function duringNextWrite(runner: StepRunner, catchUp: () => Promise<void>): Promise<void> {
+  const rules: RuleHandle[] = []
+  for (const target of targetsBesideLocks(runner))
+    rules.push(await addRule(runner, { verb: 'create,update,patch,delete', ...target, hold: 'before', times: 1 }))
+  const hits = async (): Promise<number> => Math.max(...(await Promise.all(rules.map(rule => rule.hits()))))
+  runner.onRuleFired({ hits }, async () => {
     await catchUp()
     await runner.cluster.settled({ quietMs: catchUpMs, timeoutMs: headStartMs, signal: runner.signal }).catch(() => undefined)
-    await write.heal()
+    await runner.endFault()
   })
+}
+
+/** A rule cannot exclude one object. So of a leader lock's kind, it names each other object that the operator has used. */
+function targetsBesideLocks({ recorder }: StepRunner): { readonly resource: string; readonly name?: string }[] {
+  const locks = [...recorder.leaderLocks.values()]
+  const resources = [...new Set(locks.map(lockResourceOf))]
+  const others = resources.flatMap(resource => {
+    const names = new Set(recorder.operatorRequests.filter(entry => qualifiedResourceOf(entry) === resource).map(({ name }) => name))
+    return [...names].filter(name => name !== '' && !locks.some(({ metadata }) => metadata.name === name)).map(name => ({ resource, name }))
+  })
+  return [{ resource: [foregroundResources, ...resources.map(resource => `-${resource}`)].join() }, ...others.slice(-namedTargetsMax)]
 }
 
 function revisionOf({ revisions, recorder }: StepRunner, { asOf, resource }: Plan): number {

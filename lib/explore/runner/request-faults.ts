@@ -18,6 +18,7 @@ export async function loseResponseWithLaggingWatch(runner: StepRunner, plan: Pla
     await waitUntilIdle(runner, staleCacheMs)
     await Promise.all([lag.heal(), lost.heal()])
     if ((await lost.hits()) > 0) await recordFiredAtRequest(runner, lost)
+    if ((await lag.missed()) === 0) runner.recordMissed('event')
   })
   await runner.startStep()
   await runner.finishStep()

@@ -54,6 +54,16 @@ export const timerMarginMs = 2_000
 /** The number of runs that `--plan none` makes. */
 const faultFreeRuns = 8
 
+const missReasons = {
+  event: 'the watch had no event to delay',
+  write: 'no write was held while the cache was stale'
+}
+
+function outcomeOf({ fired }: RecordedRun): Pick<PlanResult, 'outcome' | 'why'> {
+  if (fired?.missed !== undefined) return { outcome: 'not-fired', why: missReasons[fired.missed] }
+  return { outcome: fired === undefined ? 'not-fired' : 'passed' }
+}
+
 export class Search implements TrialRunner {
   readonly trials: AnomalyConfirmer
   readonly firstOmitted: string | undefined
@@ -208,7 +218,7 @@ export class Search implements TrialRunner {
       try {
         const run = await (priority === 'last' ? this.run(spec, priority, costAfter) : this.#slowPlans.tryQuickly(plan.kind, runInTurn))
         if (run === undefined) continue
-        this.#results.set(plan, { plan, outcome: run.fired === undefined ? 'not-fired' : 'passed', ms: run.ms })
+        this.#results.set(plan, { plan, ...outcomeOf(run), ms: run.ms })
         const checks = [...this.#checkLateWrites(run.steps.map(({ name }) => name)), this.#evaluate(run)]
         evaluations.push(...checks.map(check => check.catch(error => this.#recordFailure(plan, error))))
         if (run.fired !== undefined) break

@@ -50,7 +50,7 @@ export class StepRunner implements RunState {
   readonly rules: RuleHandle[] = []
   lateWrites = 0
   readonly #script: RunStep[]
-  #trigger: { readonly rule: RuleHandle; action(): unknown } | undefined
+  #trigger: { readonly rule: Pick<RuleHandle, 'hits'>; action(): unknown } | undefined
   #responseDelayRule: RuleHandle | undefined
   #hasWrongState = false
   /** Set if the current plan begins after a step that an earlier plan has already run. */
@@ -100,7 +100,7 @@ export class StepRunner implements RunState {
 
   /** Switches to another plan. If it has its own steps, they replace the steps that differ, which must have left no trace. */
   async continueWith(spec: RunSpec): Promise<void> {
-    await Promise.all(this.rules.splice(0).map(rule => rule.heal()))
+    await this.endFault()
     const steps = spec.route?.steps ?? []
     const shared = steps.findIndex((step, at) => !isDeepStrictEqual(step, this.spec.route?.steps[at]))
     if (shared >= 0) this.#script.splice(1, Number.POSITIVE_INFINITY, ...userSteps(steps))
@@ -108,7 +108,12 @@ export class StepRunner implements RunState {
     this.#isStepReopened = spec.plan?.step === this.record.step.name
     if (this.#isStepReopened) this.record.reopenStep()
     this.spec = spec
+  }
+
+  /** Heals the plan's rules, oldest first, so that none of them can fire later. */
+  async endFault(): Promise<void> {
     this.#trigger = undefined
+    for (const rule of this.rules.splice(0)) await rule.heal()
   }
 
   /** Starts to apply the next step, without waiting for it. */
@@ -218,7 +223,7 @@ export class StepRunner implements RunState {
   }
 
   /** Calls `action` once, when the rule has fired. */
-  onRuleFired(rule: RuleHandle, action: () => unknown): void {
+  onRuleFired(rule: Pick<RuleHandle, 'hits'>, action: () => unknown): void {
     this.#trigger = { rule, action }
   }
 
@@ -226,6 +231,10 @@ export class StepRunner implements RunState {
     const { step = '', text = '' } = this.spec.plan ?? {}
     this.record.fired = { step, revision }
     this.record.mark('fault', `Fault: ${text}`, atMs)
+  }
+
+  recordMissed(missed: 'event' | 'write'): void {
+    this.record.fired &&= { ...this.record.fired, missed }
   }
 
   async runPendingAction(): Promise<boolean> {
