@@ -6,7 +6,7 @@ import { Cluster, ClusterStopped } from '../lib/cluster/index.js'
 import { connectToOuterProcess, isInnerProcess } from '../lib/cluster/namespaces/index.js'
 import { stopSignals } from '../lib/runtime/platform/index.js'
 import { restoreCallerEnv } from '../lib/runtime/threads/index.js'
-import { releaseLine, type StartOptions, type StartupReport } from '../lib/testing/index.js'
+import { pingLine, releaseLine, type StartOptions, type StartupReport } from '../lib/testing/index.js'
 import { readStartOptions } from './commands/up/start-cluster-options.js'
 import { describeError } from './output.js'
 
@@ -35,7 +35,7 @@ async function start(optionsJson: string): Promise<Cluster | undefined> {
       runsMocks?: boolean
     }
     const options = await readStartOptions(startOptions)
-    cluster = await Cluster.start({ ...options, ...internal, keepsHistory: true, signal: stopping.signal })
+    cluster = await Cluster.start({ ...options, ...internal, keepsHistory: true, cleansUpAfterKill: true, signal: stopping.signal })
     await cluster.ready()
     const { apiUrl: api, dashboardUrl: page, kubeconfig, dataDir } = cluster
     sendToParent({ api, ...(page === undefined ? {} : { page }), kubeconfig, dataDir })
@@ -58,6 +58,7 @@ void run(process.argv[2] as string)
 createInterface({ input: process.stdin })
   .on('line', line => {
     if (line === releaseLine) isReleased = true
+    else if (line === pingLine) process.stdout.write(`${pingLine}\n`)
     else void run(line)
   })
   .on('close', stopWithParent)

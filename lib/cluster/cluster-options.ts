@@ -29,6 +29,8 @@ export interface ClusterOptions extends Partial<ClusterConfig> {
   readonly usesMainThread?: boolean
   /** Treat the user's images as mocks, and simulate everything else in a pod. */
   readonly runsMocks?: boolean
+  /** Whether a shell removes the temporary directories if this process is killed. It has no effect on Windows. */
+  readonly cleansUpAfterKill?: boolean
   /** The module that threads load instead of the package's bundle. */
   readonly rosterUrl?: string
   readonly workerUrl?: (actor: string) => string

@@ -177,6 +177,7 @@ export class Cluster implements ControlledCluster {
       resources = await claimHostResources({
         dataDir: options.dataDir,
         skipsSyncs: options.skipsSyncs === true,
+        cleansUpAfterKill: options.cleansUpAfterKill === true,
         port: options.port ?? portDefault,
         isPortFixed: options.isPortFixed === true,
         pagePort: options.pagePort,

@@ -7,7 +7,7 @@ import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type ControlRequest, controlSocketPath, isControlFolder } from '../io/control/node/index.js'
 import { hasOwnNetwork } from '../io/network/index.js'
-import { makePrivateTempFolder, skipSyncsIn } from '../runtime/platform/index.js'
+import { createProcessGuard, makePrivateTempFolder, type ProcessGuard, skipSyncsIn } from '../runtime/platform/index.js'
 import { janitorUrl } from './bundle-urls.js'
 import { holdDataDir, removeTree } from './data-dir.js'
 import { claimFreePort, claimPort } from './free-port.js'
@@ -18,6 +18,7 @@ export interface HostResourceOptions {
   /** If this is undefined, a temporary directory is used. */
   readonly dataDir: string | undefined
   readonly skipsSyncs: boolean // A temporary directory is never synced.
+  readonly cleansUpAfterKill: boolean
   readonly port: number // The first port to try for the API.
   readonly isPortFixed: boolean // If set, no other port is tried.
   readonly pagePort: number | undefined // The first port to try for the dashboard, or undefined for no dashboard.
@@ -55,11 +56,20 @@ export async function claimHostResources(options: HostResourceOptions): Promise<
     const temporary = options.dataDir === undefined ? new TemporaryDirectory() : undefined
     let janitor: Janitor | undefined
     releasers.push(() => janitor?.dismiss())
+    const guard = (folder: string): ProcessGuard | undefined => {
+      // With real containers, the janitor does this after it has ended them.
+      if (!options.cleansUpAfterKill || hasOwnNetwork()) return undefined
+      const started = createProcessGuard(folder)
+      releasers.unshift(() => started.close())
+      return started
+    }
+    const dataDirGuard = temporary && guard(temporary.path)
     if (temporary !== undefined) releasers.push(() => temporary.remove())
     const dataDir = temporary?.path ?? (options.dataDir as string)
     // `rmdir` removes the directory only if it is empty.
     if (!fs.existsSync(dataDir)) releasers.push(() => fs.promises.rmdir(dataDir).catch(() => undefined))
     releasers.push(await holdDataDir(dataDir, options.handleControl))
+    for (const folder of controlFoldersOf(path.resolve(dataDir))) guard(folder)
     if (temporary !== undefined || options.skipsSyncs) releasers.push(skipSyncsIn(dataDir))
     await options.beforeWriting()
     if (hasOwnNetwork()) janitor = await startJanitorFor(path.resolve(dataDir), temporary !== undefined)
@@ -75,6 +85,7 @@ export async function claimHostResources(options: HostResourceOptions): Promise<
     const keepLogs = (): string => {
       fs.mkdirSync(logs, { recursive: true })
       if (temporary !== undefined) temporary.preservedEntry = path.basename(logs)
+      dataDirGuard?.dismiss()
       return logs
     }
     return { dataDir: path.resolve(dataDir), port: api.port, pagePort: dashboard?.port, addresses, keepLogs, release }
@@ -84,9 +95,11 @@ export async function claimHostResources(options: HostResourceOptions): Promise<
   }
 }
 
+const controlFoldersOf = (dataDir: string): string[] =>
+  [path.dirname(controlSocketPath(dataDir))].filter(folder => folder !== dataDir && isControlFolder(folder))
+
 function startJanitorFor(dataDir: string, isTemporary: boolean): Promise<Janitor> {
-  const folders = [path.dirname(controlSocketPath(dataDir))].filter(folder => folder !== dataDir && isControlFolder(folder))
-  return startJanitor({ dataDir, isTemporary, folders, program: fileURLToPath(janitorUrl) })
+  return startJanitor({ dataDir, isTemporary, folders: controlFoldersOf(dataDir), program: fileURLToPath(janitorUrl) })
 }
 
 async function claimFixedPort(port: number): Promise<Release> {

@@ -8,7 +8,7 @@ import type { Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { clusterProcessUrl, outerProcessUrl } from '../cluster/index.js'
-import { callControl, controlSocketPath } from '../io/control/node/index.js'
+import { callControl, controlSocketPath, NotRunning } from '../io/control/node/index.js'
 import { survivesParent } from '../runtime/platform/index.js'
 import { launchEnv, launchOptions } from '../runtime/threads/index.js'
 
@@ -20,6 +20,10 @@ export type StartupReport =
 /** A user's module, such as a scheduler plugin, may print other lines. */
 const reportPattern = /^\{"(api|error)":".*\}$/
 export const releaseLine = 'release'
+/** The process echoes this line. */
+export const pingLine = 'ping'
+const pingIntervalMs = 1_000
+const silentSecondsMax = 30
 const stopTimeoutMs = 20_000
 const errorBytesMax = 4_096 // How much stderr to show if the process reports no error.
 
@@ -28,11 +32,15 @@ export class ClusterProcess {
   clusters = 0
   /** Set once the process has ended, or one of its clusters has stopped, perhaps after a failure. It must get no more clusters. */
   isRetired = false
+  /** Set if the process has hung or was killed. That explains any later error of its clusters. */
+  failure: NotRunning | undefined
   readonly #nodeOptions: readonly string[]
   readonly #hasOwnSession: boolean
   readonly #waiting: ((report: StartupReport) => void)[] = []
   #child: ChildProcessWithoutNullStreams | undefined
   #exited: Promise<unknown> | undefined
+  #watchdog: NodeJS.Timeout | undefined
+  #silentSeconds = 0
 
   /** A process that `release` may leave running needs its own session, or it would end with the terminal. */
   constructor(nodeOptions: readonly string[] = [], hasOwnSession = false) {
@@ -69,6 +77,19 @@ export class ClusterProcess {
     clearTimeout(timer)
   }
 
+  /**
+   * Kills the process if its main thread stops responding, which the watchdog in that thread cannot notice. It counts ticks instead of
+   * reading a clock, so the time in which this process is suspended does not count.
+   */
+  killWhenHung(): void {
+    this.#watchdog ??= setInterval(() => {
+      if (this.#silentSeconds++ < silentSecondsMax) return void this.#child?.stdin.write(`${pingLine}\n`)
+      this.failure ??= new NotRunning(`its process did not respond for ${silentSecondsMax} s`)
+      this.isRetired = true
+      this.#child?.kill('SIGKILL')
+    }, pingIntervalMs).unref()
+  }
+
   /** Lets the clusters run on after this process has exited, until `kabuki down`. */
   release(): Promise<void> {
     this.#keepAlive(true)
@@ -92,8 +113,15 @@ export class ClusterProcess {
       for (const [, warning] of text.matchAll(/KabukiWarning: (.*)/g)) process.emitWarning(warning, 'KabukiWarning')
     })
     child.stdin.on('error', () => undefined) // A write error means that the process has already exited.
-    createInterface({ input: child.stdout }).on('line', line => reportPattern.test(line) && this.#waiting.shift()?.(JSON.parse(line)))
+    createInterface({ input: child.stdout }).on('line', line => {
+      this.#silentSeconds = 0
+      if (reportPattern.test(line)) this.#waiting.shift()?.(JSON.parse(line))
+    })
+    child.once('exit', (_code, signal) => {
+      if (signal === 'SIGKILL' && !child.killed) this.failure = new NotRunning('its process was killed')
+    })
     const fail = (error: string): void => {
+      clearInterval(this.#watchdog)
       this.isRetired = true
       for (const resolve of this.#waiting.splice(0)) resolve({ error })
     }

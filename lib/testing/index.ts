@@ -17,7 +17,7 @@ export {
   type WatchOptions
 } from './client.js'
 export { goClockFlag } from './clock/go-overlay.js'
-export { ClusterProcess, releaseLine, type StartupReport } from './cluster-process.js'
+export { ClusterProcess, pingLine, releaseLine, type StartupReport } from './cluster-process.js'
 export { createEnvtestArchive } from './envtest/archive.js'
 export { envtestFolder, envtestScripts } from './envtest/binaries-folder.js'
 export { fetchOpenRequests } from './request-history.js'

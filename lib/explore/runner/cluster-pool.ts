@@ -126,7 +126,7 @@ export class ClusterPool {
       await Promise.resolve() // Yield, so that `#startNextJob` adds this task to `#working` before the task can finish.
       try {
         job.signal.throwIfAborted()
-        worker ??= await ExploreWorker.start(this.#options, this.#chooseProcess())
+        worker ??= await this.#startWorker()
         await this.#runChain(worker, job)
       } catch (error) {
         this.#handleFailure(job, error)
@@ -139,12 +139,13 @@ export class ClusterPool {
     onExit()
   }
 
-  #chooseProcess(): ClusterProcess {
+  #startWorker(): Promise<ExploreWorker> {
     const limit = this.#options.usesMainThread ? clustersPerProcess(this.size, availableParallelism()) : 1
     this.#processes = this.#processes.filter(({ isRetired }) => !isRetired)
     const chosen = this.#processes.find(({ clusters }) => clusters < limit) ?? new ClusterProcess(sustainedLoadOptions)
     if (chosen.clusters === 0) this.#processes.push(chosen)
-    return chosen
+    if (this.#options.usesMainThread) chosen.killWhenHung()
+    return ExploreWorker.start(this.#options, chosen).catch(error => Promise.reject(chosen.failure ?? error))
   }
 
   /** Runs the job, and then the queued jobs that can continue its run. */

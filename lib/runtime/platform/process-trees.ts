@@ -39,6 +39,8 @@ export interface ProcessGuard {
   start(command: CommandLine, options: TreeOptions): Promise<ProcessTree>
   /** Resolves when the trees have been killed and the folder is removed. */
   close(): Promise<void>
+  /** Ends a guard that has no trees, and leaves its folder. */
+  dismiss(): void
 }
 
 export const createProcessGuard = (folder?: string): ProcessGuard =>

@@ -54,6 +54,10 @@ export class UnixProcessGuard implements ProcessGuard {
     await this.#ended
   }
 
+  dismiss(): void {
+    this.#shell.kill('SIGKILL')
+  }
+
   #sendGroups(): void {
     this.#shell.stdin?.write(`${[...this.#groups].join(' ')}\n`)
   }

@@ -71,7 +71,7 @@ if (process.execArgv[0] === '--require=' + __filename && require('node:worker_th
 }`
 
 export class WindowsProcessGuard implements ProcessGuard {
-  readonly #folder: string | undefined
+  #folder: string | undefined
   readonly #launchers = new Map<ChildProcess, Promise<unknown>>()
 
   constructor(folder: string | undefined) {
@@ -118,6 +118,10 @@ export class WindowsProcessGuard implements ProcessGuard {
     await Promise.all(this.#launchers.values())
     // A process that escaped may still hold a file open.
     if (this.#folder !== undefined) await fs.promises.rm(this.#folder, removalOptions).catch(() => undefined)
+  }
+
+  dismiss(): void {
+    this.#folder = undefined
   }
 
   /** Returns the options for Node. */
