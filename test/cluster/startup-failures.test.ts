@@ -48,6 +48,11 @@ t.test("startup fails only if an essential component fails, and reports that com
       [...crashes('control-0/scheduler'), ...crashes('control-1/scheduler')],
       /scheduler cannot start/
     ],
+    [
+      'a scheduler that loses its Lease has not crashed',
+      [0, 1, 0, 1, 0, 1].map((at): Step => [`control-${at}/scheduler`, 'leadership lost: the Lease was not renewed']),
+      undefined
+    ],
     ['the dashboard may fail', crashes('root/dashboard'), undefined],
     ['one of three store members may lose its log', [lost(a), waiting(b), waiting(c)], undefined],
     ['the start does not fail before every store member has reported', [lost(a), lost(c)], undefined],

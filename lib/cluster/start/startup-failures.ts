@@ -54,6 +54,8 @@ export class StartupFailureDetector {
   }
 
   handleExit(address: string, reason: string): void {
+    // On a slow machine, a working scheduler can miss the renewal of its Lease. It then exits, and is restarted.
+    if (reason.startsWith('leadership lost')) return
     const actor = this.#actors.get(address) ?? ''
     if (address.endsWith('/store') ? !this.#members.has(address) : actor === '') return
     this.#crashes.set(address, { count: (this.#crashes.get(address)?.count ?? 0) + 1, reason })
