@@ -6,8 +6,8 @@
 //
 // Events are correlated much as in client-go:
 // - A repeated event increments the `count` of the first one with a patch.
-// - After ten similar events (same object, type and reason, but different messages) with no gap of over ten minutes,
-//   new messages get the prefix "(combined from similar events)".
+// - From the tenth similar event on (same object, type and reason, but different messages) with no gap of over ten
+//   minutes, new messages update one Event, with the prefix "(combined from similar events)".
 // - For each object and event type, a source may send a burst of 25 events, and then one every five minutes.
 //
 // Events that exceed a limit are dropped and counted.
@@ -24,7 +24,8 @@ export interface EventRecorderOptions {
   readonly host?: string
 }
 
-const similarMax = 10
+const combinedPrefix = '(combined from similar events): '
+const similarMax = 9
 const similarWindowMs = 600_000
 const burstEvents = 25
 const refillMs = 300_000 // The time in which the rate limiter regains one token.
@@ -125,7 +126,8 @@ export class EventRecorder {
 
   *#writeEvent(event: Event): Flow<void> {
     const { kind, namespace, name, uid, fieldPath } = event.involvedObject
-    const key = [kind, namespace, name, uid, fieldPath, event.type, event.reason, event.message].join('\u0000')
+    const details = event.message?.startsWith(combinedPrefix) ? [] : [fieldPath, event.message]
+    const key = [kind, namespace, name, uid, event.type, event.reason, ...details].join('\u0000')
     const recorded = this.#recorded.get(key)
     if (recorded === undefined || !(yield* this.#incrementCount(recorded, event))) yield* this.#createEvent(key, event)
   }
@@ -168,7 +170,7 @@ export class EventRecorder {
       similar.messages.add(message)
       return message
     }
-    return `(combined from similar events): ${message}`
+    return combinedPrefix + message
   }
 
   #takeToken(key: string): boolean {

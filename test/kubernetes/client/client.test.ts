@@ -358,9 +358,8 @@ t.test('the event recorder counts repeated events, combines similar ones, and li
     events.find(({ reason }) => reason === 'Pulled'),
     { count: 3, type: 'Normal', source: { component: 'tester' }, involvedObject: objectRef }
   )
-  const failed = events.filter(({ reason }) => reason === 'Failed').map(({ message }) => message)
-  t.equal(failed.filter(message => message?.startsWith('attempt')).length, 10)
-  t.ok(failed.some(message => message?.startsWith('(combined from similar events): attempt')))
+  const failed = events.filter(({ reason }) => reason === 'Failed').map(({ count, message }) => `${count} ${message}`)
+  t.strictSame(failed.slice(8), ['1 attempt 8', '5 (combined from similar events): attempt 13'])
   t.equal(events.find(({ reason }) => reason === 'Tick')?.count, 25, 'events beyond the burst limit are dropped')
   t.equal(recorder?.dropped, 5)
   const late = events.filter(({ involvedObject }) => involvedObject.name === 'late').sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1))
