@@ -78,6 +78,18 @@ t.test('a crash loop doubles the back-off, counts restarts and keeps the previou
   t.equal(previous.lines, 'hello\n')
 })
 
+t.test('a container keeps its previous log when another container of the pod starts', async t => {
+  const cluster = new Cluster()
+  const [app, other] = [script('echo hello; sleep 100'), script('sleep 120', { name: 'other' })]
+  cluster.create('web', { ...app, containers: [...app.containers, ...other.containers] })
+  const haveRestarted = (): boolean =>
+    cluster.pod('web')?.status?.containerStatuses?.every(({ restartCount }) => restartCount === 1) === true
+  cluster.until('both have restarted', haveRestarted, 200_000)
+  const previous = readLog(cluster, { previous: true })
+  cluster.until('log', () => previous.end !== '')
+  t.strictSame(previous, { lines: 'hello\n', end: 'end' })
+})
+
 t.test('a container that cannot start goes into back-off', async t => {
   const cluster = new Cluster()
   cluster.create('web', specWith('busybox', { command: ['nonsense'] }))

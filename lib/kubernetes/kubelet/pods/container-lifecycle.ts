@@ -163,7 +163,7 @@ export class PodContainers {
     if (run !== undefined)
       record.crashBackOff = nextBackOffEntry(record.crashBackOff, run.finishedAtMs ?? run.startedAtMs, this.#host.crashBackOff)
     record.pullBackOff = undefined
-    this.#retainRun(result.run.id, (run ?? view.previousRun)?.id)
+    this.#retainRun(container.name, result.run.id, (run ?? view.previousRun)?.id)
     this.#recordStart(record, {
       run: result.run,
       previousRun: run ?? view.previousRun,
@@ -176,11 +176,12 @@ export class PodContainers {
   }
 
   /**
-   * Keeps the new run `id`, the run `previous` of the same container, and the latest run of every other container. All
+   * Keeps the new run `id`, the run `previous` of the same container, and the last two runs of every other container. All
    * other runs of the pod are removed from the runtime, with their logs.
    */
-  #retainRun(id: string, previous: string | undefined): void {
-    const referenced = new Set([previous, ...[...this.views.values()].map(({ run }) => run?.id)])
+  #retainRun(name: string, id: string, previous: string | undefined): void {
+    const referenced = new Set([previous])
+    for (const [other, { run, previousRun }] of this.views) if (other !== name) referenced.add(run?.id).add(previousRun?.id)
     for (const old of this.#retainedIds) if (!referenced.has(old)) this.#host.runtime.remove(old)
     this.#retainedIds = this.#retainedIds.filter(old => referenced.has(old)).concat(id)
   }
