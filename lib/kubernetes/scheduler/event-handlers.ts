@@ -3,7 +3,7 @@
 import { type Resource, resources } from '../client/index.js'
 import type { Gates } from '../feature-gates/index.js'
 import type { Container, Pod } from '../kinds/index.js'
-import { type ApiObject, objectKey } from '../object/index.js'
+import { type ApiObject, controllerOf, type LabelSelector, objectKey } from '../object/index.js'
 import type { Scheduler } from './scheduler.js'
 
 export interface EventHandler<T extends ApiObject = ApiObject> {
@@ -46,6 +46,17 @@ function hasDeviceClaims({ spec }: Pod, gates: Gates): boolean {
 const hasVolumeClaims = ({ spec }: Pod): boolean =>
   spec.volumes?.some(volume => (volume.persistentVolumeClaim ?? volume.ephemeral) !== undefined) === true
 
+const isControlledBy = (kind: string) => (pod: Pod) => controllerOf(pod)?.kind === kind
+
+/** Caches the selectors of one kind of controller, for default topology spreading. */
+const ownerHandler = <T extends ApiObject>(resource: Resource<T>, selectorOf: (owner: T) => LabelSelector | undefined): EventHandler =>
+  handler({
+    resource,
+    set: ({ cluster }, owner) =>
+      cluster.workloads.setOwner(resource.kind, owner.metadata.namespace ?? '', owner.metadata.name ?? '', selectorOf(owner)),
+    delete: ({ cluster }, { metadata }) => cluster.workloads.deleteOwner(resource.kind, metadata.namespace ?? '', metadata.name ?? '')
+  })
+
 export const eventHandlers: readonly EventHandler[] = [
   handler({
     resource: resources.nodes,
@@ -71,12 +82,12 @@ export const eventHandlers: readonly EventHandler[] = [
     set: ({ cluster }, { metadata, spec }) => cluster.workloads.setService(metadata.namespace ?? '', metadata.name ?? '', spec.selector),
     delete: ({ cluster }, { metadata }) => cluster.workloads.deleteService(metadata.namespace ?? '', metadata.name ?? '')
   }),
-  handler({
-    resource: resources.replicaSets,
-    set: ({ cluster }, { metadata, spec }) =>
-      cluster.workloads.setOwner('ReplicaSet', metadata.namespace ?? '', metadata.name ?? '', spec.selector),
-    delete: ({ cluster }, { metadata }) => cluster.workloads.deleteOwner('ReplicaSet', metadata.namespace ?? '', metadata.name ?? '')
-  }),
+  ownerHandler(resources.replicaSets, ({ spec }) => spec.selector),
+  { ...ownerHandler(resources.statefulSets, ({ spec }) => spec.selector), neededBy: isControlledBy('StatefulSet') },
+  {
+    ...ownerHandler(resources.replicationControllers, ({ spec }) => ({ matchLabels: spec.selector ?? {} })),
+    neededBy: isControlledBy('ReplicationController')
+  },
   handler({
     resource: resources.podDisruptionBudgets,
     set: ({ cluster }, budget) => cluster.budgets.set(budget),

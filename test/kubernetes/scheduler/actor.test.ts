@@ -215,3 +215,31 @@ t.test('a leader that stops gracefully hands its lease over within 3 seconds', a
   t.ok(world.runUntil(() => boundCount(store) === 1, beforeMs + 10_000))
   t.ok(world.nowMs - beforeMs < 3000, `the handover takes less than 3 s: ${world.nowMs - beforeMs} ms`)
 })
+
+t.test('the replicas of each kind of controller are spread by default', async t => {
+  const labels = { app: 'web' }
+  const owners = [
+    ['apis/apps/v1', 'ReplicaSet', { matchLabels: labels }],
+    ['apis/apps/v1', 'StatefulSet', { matchLabels: labels }],
+    ['api/v1', 'ReplicationController', labels]
+  ] as const
+  for (const [root, kind, selector] of owners) {
+    const { world, store, put } = setUp(1)
+    const apiVersion = root.replace(/^apis?\//, '')
+    const object = { apiVersion, kind, metadata: { namespace: 'default', name: 'web' }, spec: { selector } }
+    world.client.tell(api, 'put', { path: `/${root}/namespaces/default/${kind.toLowerCase()}s/web`, object })
+    // By their free resources alone, the large node would get both replicas.
+    put(node('large', { allocatable: { cpu: '100' } }))
+    put(node('small', { allocatable: { cpu: '2' } }))
+    const ownerReferences = [{ apiVersion, kind, name: 'web', uid: 'u', controller: true }]
+    for (const name of ['a', 'b']) put(pod(name, { requests: { cpu: '200m' }, metadata: { labels, ownerReferences } }))
+    world.runUntil(() => boundCount(store) === 2, 5000)
+    t.strictSame(
+      podsOf(store)
+        .map(({ spec }) => spec.nodeName)
+        .sort(),
+      ['large', 'small'],
+      kind
+    )
+  }
+})
