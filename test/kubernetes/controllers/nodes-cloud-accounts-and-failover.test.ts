@@ -121,6 +121,26 @@ t.test('pod eviction pauses while all nodes are silent and resumes when some rec
   t.ok(world.nowMs - fromMs < 5000, `the faster cluster clock speeds up the eviction (${world.nowMs - fromMs} ms of real time)`)
 })
 
+t.test('failed taint writes to one node do not speed up the evictions from others', async t => {
+  const cluster = new ControllerTestCluster({ seed: 9, node: { nodes: ['n1', 'n2', 'n3', 'n4', 'n5', 'n6'] } })
+  const { world, history } = cluster
+  const spec = { unschedulable: true, taints: [{ key: 'dedicated', effect: 'NoExecute' }] }
+  const tainted = (): number =>
+    cluster
+      .all<Node>(resources.nodes)
+      .filter(node => node.spec?.taints?.some(({ key, effect }) => effect === 'NoExecute' && key !== 'dedicated')).length
+  world.client.tell('worker/node' as Ref<FakeNodeProtocol>, 'silence', ['n1', 'n2'])
+  cluster.until('one node is tainted', () => tainted() === 1, 120_000)
+  let patches = 0
+  history.intercept = ({ method, path }) =>
+    method === 'PATCH' && path.includes('/nodes/n6') && patches++ > 0 ? { status: 500, body: new TextEncoder().encode('{}') } : undefined
+  cluster.call(client => client.patch(resources.nodes, { name: 'n6' }, { spec }))
+  world.run(world.nowMs + 8_000)
+  t.ok(patches > 1, 'the controller has tried to taint the cordoned node')
+  t.equal(tainted(), 1, 'one node is tainted every ten seconds')
+  cluster.until('the other node is tainted', () => tainted() === 2)
+})
+
 t.test('the cloud controller sets the zone of a node, taints it when it is shut down, and deletes it when its machine is gone', async t => {
   const cluster = new ControllerTestCluster({ seed: 23, manager: { options: { cloud: { zones: { far: 'a' } } } } })
   let states: readonly string[] = ['up']

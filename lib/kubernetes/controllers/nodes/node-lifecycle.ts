@@ -42,6 +42,9 @@ interface ZoneRateLimiter {
   perSecond: number
 }
 
+const hasEvictionTaint = ({ spec }: Node): boolean =>
+  spec?.taints?.some(({ key, effect }) => effect === 'NoExecute' && (key === notReadyTaint || key === unreachableTaint)) === true
+
 class NodeLifecycleController {
   readonly #scope: ControllerScope
   readonly #recorder
@@ -203,14 +206,15 @@ class NodeLifecycleController {
 
   *#syncTaints(node: Node): Flow<boolean> {
     const { ctx, client } = this.#scope
-    const taints = planNodeTaints(node, this.#acquireEvictionPermit(node), ctx.clusterMs)
+    const mayEvict = this.#acquireEvictionPermit(node)
+    const taints = planNodeTaints(node, mayEvict, ctx.clusterMs)
     if (semanticEqual(taints, node.spec?.taints)) return true
     const { uid, resourceVersion, name } = node.metadata
     const patch = { metadata: { uid, resourceVersion }, spec: { taints } }
     const result = yield* client.patch(resources.nodes, { name }, patch)
     const zone = this.#zones.get(zoneOf(node))
-    // After a failed write the zone gets a token, so that the retry does not wait for the rate limiter.
-    if (!result.ok && zone !== undefined && taints.some(({ effect }) => effect === 'NoExecute')) zone.tokens = 1
+    // A failed write returns the token that it has spent, so that the retry does not wait for the rate limiter.
+    if (!result.ok && zone !== undefined && mayEvict && !hasEvictionTaint(node)) zone.tokens = 1
     return result.ok || result.error.reason === 'NotFound'
   }
 
@@ -220,8 +224,7 @@ class NodeLifecycleController {
    */
   #acquireEvictionPermit(node: Node): boolean {
     if (readyStatus(node) === 'True' || this.#allZonesDown) return false
-    const taints = (node.spec?.taints ?? []).filter(({ effect }) => effect === 'NoExecute')
-    if (taints.some(({ key }) => key === notReadyTaint || key === unreachableTaint)) return true
+    if (hasEvictionTaint(node)) return true
     const zone = this.#zones.get(zoneOf(node))
     if (zone === undefined || this.#isCheckingHealth) return false // The node is queued again when the health check completes.
     const nowMs = this.#scope.ctx.clusterMs
