@@ -1,4 +1,4 @@
-// Tests the store's quota, both for clients of etcd's API and for kabuki's own actors.
+// Tests the store's quota, both for clients of etcd's API and for kabuki's own actors, and its check of a write's encoding.
 
 import t from 'tap'
 import { packValue } from '../../../lib/runtime/std/index.js'
@@ -71,4 +71,12 @@ t.test('a compressed value counts with its uncompressed size, both for the quota
   t.strictSame(outcomes, ['ok', 'ok', 'ok', 'over quota'])
   const { kvs, more, count } = sendAndSettle(harness, 'range', { key: 'a', end: 'z', bytesMax: 150_000 })
   t.strictSame([kvs.length, more, count], [2, true, 3])
+})
+
+t.test('a write that cannot be encoded is rejected, and the next one succeeds', async t => {
+  const harness = startSingleMember()
+  for (const options of [{}, { caller: {} }]) {
+    t.equal(write(harness, putOf('€', 1), options), 'invalid')
+    t.equal(write(harness, putOf('a', 1), options), 'ok')
+  }
 })

@@ -71,7 +71,9 @@ export class Writes {
     try {
       this.#enqueue(command, reply, caller)
     } catch (error) {
-      return reject('invalid', String(error))
+      const invalid = reject('invalid', String(error))
+      ctx.reply(reply, invalid) // Returning it does not answer a request that has been deferred.
+      return invalid
     }
     return reply
   }
