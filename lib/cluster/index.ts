@@ -30,6 +30,6 @@ export { addDataDirToCommands, dataDirDefault, kabukiCommand, quoteShellArg } fr
 export { type ClaimedPort, canListen, claimFreePort, claimPort, freePort } from './free-port.js'
 export { checkMounts } from './host-mount-validation.js'
 export { versionInEnvironment, versionToStart } from './kubernetes-version.js'
-export { type ClaimedAddresses, claimAddresses, nodeAddress, podCidr, serviceCidr } from './loopback-ranges.js'
+export { type ClaimedAddresses, claimAddresses, hasFullLoopbackRange, nodeAddress, podCidr, serviceCidr } from './loopback-ranges.js'
 export { readKubeconfig, writeKubeconfig } from './pki/kubeconfig.js'
 export { certifyServer, ensurePki, issueClientCertificate, type Pki } from './pki/pki.js'

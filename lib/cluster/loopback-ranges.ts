@@ -96,7 +96,7 @@ function writeClaim(file: string, octets: Octets): void {
   replaceFile(`${file}.new`, file)
 }
 
-async function hasFullLoopbackRange(tryListen: Listen): Promise<boolean> {
+export async function hasFullLoopbackRange(tryListen: Listen = listenExclusively): Promise<boolean> {
   try {
     const stop = await tryListen(`127.${octetLast}.${claimHost}`, 0)
     await stop()

@@ -1,7 +1,14 @@
 // Tests that a report says only what the recorded runs show.
 
 import t from 'tap'
-import { describeFacts, describeFlapping, describeUnreadySample, findAnomalies, learnReference } from '../../lib/explore/analysis/index.js'
+import {
+  describeBrokenMocks,
+  describeFacts,
+  describeFlapping,
+  describeUnreadySample,
+  findAnomalies,
+  learnReference
+} from '../../lib/explore/analysis/index.js'
 import { RunScript } from './fake-run-builder.js'
 
 function runWith(work) {
@@ -73,17 +80,24 @@ t.test('a write that was made is never called missing', async t => {
 })
 
 t.test('a condition flaps only if it flips often and quickly', async t => {
-  const describe = (count, everyMs) => {
+  const describe = (count, everyMs, ignore = []) => {
     const requests = Array.from({ length: count }, (_, revision) => ({ revision, atMs: revision * everyMs }))
     const changes = requests.map(({ revision }) => {
       const conditions = [{ type: 'Ready', status: revision % 2 ? 'True' : 'False', message: 'no token' }]
-      return { revision, object: { kind: 'Widget', metadata: { name: 'web' }, status: { conditions } } }
+      return {
+        revision,
+        object: { apiVersion: 'example.com/v1', kind: 'Widget', metadata: { namespace: 'shop', name: 'web' }, status: { conditions } }
+      }
     })
-    return describeFlapping({ requests, changes })
+    return describeFlapping({ requests, changes }, ignore)
   }
   t.equal(describe(50, 100), 'The condition Ready of Widget web keeps flipping: no token')
   t.equal(describe(20, 100), undefined)
   t.equal(describe(500, 2_500), undefined)
+  for (const pattern of ['Widget shop/web', 'Widget * .status', 'conditions[Ready].status'])
+    t.equal(describe(50, 100, [pattern]), undefined, pattern)
+  for (const pattern of ['Secret', 'Widget * .status.retries', 'conditions[Synced]'])
+    t.match(describe(50, 100, [pattern]), 'flipping', pattern)
 })
 
 t.test('the write that would restore a child is missing, although the operator made it before', async t => {
@@ -95,4 +109,24 @@ t.test('the write that would restore a child is missing, although the operator m
     symptoms.flatMap(({ harm }) => harm?.() ?? [])
   )
   t.strictSame(harms, ['missing write after the fault: create configmaps default/web'])
+})
+
+t.test('a mock is broken if it crashes, or is ready in no pod', async t => {
+  const running = { state: { running: {} } }
+  const after = exitCode => ({ ...running, ready: true, lastState: { terminated: { exitCode } } })
+  const rows: [title: string, statuses: object[], expected: RegExp][] = [
+    ['it crashes', [after(1)], /mock of db exits with code 1/],
+    ['it answers 503', [running], /mock of db never becomes ready/],
+    ['the kubelet has restarted it', [after(143)], /^$/],
+    ['a standby is unready', [running, { ...running, ready: true }], /^$/],
+    ['a Job has failed', [{ state: { terminated: { exitCode: 1 } } }], /^$/]
+  ]
+  for (const [title, statuses, expected] of rows) {
+    const run = runWith(s =>
+      statuses.map((status, at) =>
+        s.operator.put(`Pod db-${at}`, { status: { containerStatuses: [{ name: 'app', image: 'db', ...status }] } })
+      )
+    )
+    t.match(describeBrokenMocks([run]).join(), expected, title)
+  }
 })

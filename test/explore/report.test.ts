@@ -196,3 +196,15 @@ t.test('a pass names the limits of simulated pods and of its waits', async t => 
 t.test('there is no verdict if failed calls may explain a difference', async t => {
   t.equal(report({ findings: [finding({ verdict: 'note', isBlocked: true })] }).result, 'error')
 })
+
+t.test('an exploration with a broken mock can fail, but cannot pass', async t => {
+  const doubts = ['the mock crashes']
+  t.hasStrict(report({ doubts }), { result: 'error', doubts })
+  t.equal(report({ doubts, findings: [finding()] }).result, 'failed')
+  t.equal(report({ doubts }, { selection: 'list' }).result, 'passed')
+})
+
+t.test('the verdict names the parts of the project that were skipped', async t => {
+  const skipped = ['the webhooks', 'the sample a']
+  t.match(formatReportText({ ...report(), skipped }), /^passed: no findings; skipped the webhooks, the sample a \(1.0s\)$/m)
+})

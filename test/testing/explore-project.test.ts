@@ -155,10 +155,13 @@ t.test('a discovered sample or webhook that fails is left out with a notice', as
   const unserved = new RejectedStepError('a', 'failed calling webhook "v"', unservedWebhookNote)
   const invalid = new RejectedStepError('a', 'spec.size: Required value', '')
   const notices = []
-  const revise = (from, error, options = {}) => reviseProject(from, options, error, text => notices.push(text))
+  const revise = (from, error, options = {}) => reviseProject(from, options, error, (...texts) => notices.push(texts))
   t.strictSame(revise(project, unserved), { ...project, webhooks: [] })
   t.strictSame(revise(project, invalid), { ...project, steps: [{ name: 'b' }] })
-  t.match(notices, [/without them/, /sample a, .*Required value/])
+  t.match(notices, [
+    [/without them/, 'the webhooks'],
+    [/sample a, .*Required value/, 'the sample a']
+  ])
   t.equal(revise(project, unserved, { webhooks: 'mine.yaml' }), undefined, "the user's own webhooks stay")
   t.equal(revise({ ...project, webhooks: [] }, unserved), undefined)
   t.equal(revise(project, new RejectedStepError('a', 'admission webhook "v" denied the request', '')), undefined, 'a denial may be a bug')

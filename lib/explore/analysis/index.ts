@@ -1,6 +1,7 @@
 // The pure logic of `kabuki explore`: plans, the reference, oracles, findings and reports.
 
 export { type Anomaly, findAnomalies, findExcusedDifferences, lastStepMatchesReference } from './anomalies.js'
+export { describeBrokenMocks } from './broken-mocks.js'
 export { cacheableRuns, controlRunsNeeded, isReferenceCurrent } from './cached-reference-validity.js'
 export { cannotSeeSteps } from './changes-visible-to-operator.js'
 export { type Coverage, isGeneratedGoFile, pathInModule, summarizeCoverage } from './coverage/coverage-summary.js'

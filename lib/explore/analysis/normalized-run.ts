@@ -173,7 +173,7 @@ export class NormalizedRun {
 }
 
 /** Returns whether the pattern occurs in the text. `*` matches any characters, including slashes. */
-function containsPattern(text: string, pattern: string): boolean {
+export function containsPattern(text: string, pattern: string): boolean {
   let offset = 0
   for (const part of pattern.split('*')) {
     const found = text.indexOf(part, offset)

@@ -61,7 +61,7 @@ export function realTimeNotices(runs: readonly Pick<RecordedRun, 'followsClock'>
 export function clockTimeoutNotices(runs: readonly Pick<RecordedRun, 'followsClock' | 'log'>[]): string[] {
   if (!runs.some(({ followsClock, log }) => followsClock && /deadline.?exceeded|timed out waiting|TimeoutError/i.test(log))) return []
   return [
-    "A finding's log shows a timeout. The clock can cause one in a gRPC call, in a call that takes over 2 s, or in a wait " +
-      'that begins at startup. To rule that out, replay the finding with --no-clock.'
+    "The operator's log shows a timeout. The clock can cause one in a gRPC call, in a call that takes over 2 s, or in a wait " +
+      'that begins at startup. To rule that out, run again with --no-clock.'
   ]
 }

@@ -3,13 +3,14 @@
 // Ids, paths and commands are never wrapped, so they can be pasted. User-supplied text never starts a line.
 
 import { fieldLines, hangingIndent, unwrappedFieldLines } from '../../findings/index.js'
-import { firstLines, formatCount, formatDuration, formatWrappedList, toPrintable } from '../../runtime/std/index.js'
+import { firstLines, firstNames, formatCount, formatDuration, formatWrappedList, toPrintable } from '../../runtime/std/index.js'
 import { hasFired, type Report, type ReportedError, type ReportedFinding, type ReportedPlan } from './report.js'
 
 const width = 80
 const labelWidth = 11
 const otherPlansMax = 6
 const listedMax = 20
+const skippedMax = 3
 const unreachedMax = 10
 const manifestLinesMax = 14
 
@@ -140,7 +141,7 @@ const outcomeLabels: Readonly<Record<ReportedPlan['outcome'], string>> = {
 }
 
 function summaryLines(report: Report): string[] {
-  const { plans, ended, notices, tookMs } = report
+  const { plans, ended, notices, skipped = [], tookMs } = report
   const counts = Object.entries(outcomeLabels).flatMap(([outcome, outcomeLabel]) => {
     const { length } = plans.filter(plan => plan.outcome === outcome)
     return length === 0 ? [] : `${length} ${outcomeLabel}`
@@ -154,7 +155,7 @@ function summaryLines(report: Report): string[] {
     [...countLines, ...earlyEndLines].join(' '),
     formatPlansNotRun(report),
     fieldsText(report),
-    `${formatVerdict(report)} (${formatDuration(tookMs)})`
+    `${formatVerdict(report)}${skipped.length === 0 ? '' : `; skipped ${firstNames(skipped, skippedMax)}`} (${formatDuration(tookMs)})`
   ]
     .filter(text => text !== '')
     .flatMap(text => hangingIndent('', text))

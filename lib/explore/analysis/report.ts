@@ -29,6 +29,8 @@ export interface Report extends Judgement {
   readonly excused?: readonly string[]
   /** What the exploration did not check, apart from the plans that did not run. */
   readonly notTried?: readonly string[]
+  /** The samples and webhooks of the project that were left out because they do not work. The notices give the reasons. */
+  readonly skipped?: readonly string[]
   readonly findings: readonly ReportedFinding[]
   /** The anomalies that could not be confirmed before the time limit. */
   readonly unconfirmed: readonly ReportedFinding[]
@@ -120,6 +122,7 @@ export interface ExplorationResult {
   readonly excused?: readonly string[]
   readonly coverage?: Coverage | undefined
   readonly firstOmitted?: string | undefined
+  readonly doubts?: readonly string[]
   readonly rejectedFields?: readonly string[]
   readonly notices: readonly string[]
   readonly ms: number
@@ -132,6 +135,7 @@ export interface ReportOptions {
   readonly selection: 'all' | 'some' | 'none' | 'list'
   readonly patienceMs?: number | undefined
   readonly hasRealContainers?: boolean
+  readonly hasMocks?: boolean
   /** Whether the operator is a Go program that was built without `-cover`. */
   readonly lacksCoverFlag?: boolean
   /** Returns the replay command and the file paths for a finding. */
@@ -198,6 +202,7 @@ export function buildExploreReport(exploration: ExplorationResult, options: Repo
   const doubts = reference === undefined ? [noReferenceReason] : noVerdictReasons(details, selection)
   if (exploration.findings.some(finding => finding.isBlocked && categoryOf(finding) === 'note'))
     doubts.push("the operator's failed connections or missing application may explain a difference; see the notes")
+  if (ended !== 'listed') doubts.push(...(exploration.doubts ?? []))
   if (firstOmitted !== undefined) doubts.push(`there was no time for step ${firstOmitted}; increase --for`)
   return { result: verdictOf(details.findings, doubts.length > 0), ...details, doubts }
 }
@@ -219,6 +224,7 @@ function notTriedOf({ plans, rejectedFields, rights }: ExplorationResult, option
     rights === undefined && 'permissions (--rbac)',
     options.lacksCoverFlag === true && 'how much of the operator ran (go build -cover)',
     !hasRealContainers && 'whether pods have their Secrets and ConfigMaps (--runtime runc)',
+    options.hasMocks === true && 'work that needs a successful call to a mock if the mock answers with an error',
     `work that follows more than ${formatDuration(Math.min(patienceMs, usualTimerMsMax))} of silence`,
     !isAboutFields && 'failures of periodic reads or of calls to the application'
   ].filter(text => text !== false)

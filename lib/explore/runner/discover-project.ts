@@ -21,7 +21,7 @@ import {
   webhookKinds,
   workloadKinds
 } from '../../testing/index.js'
-import { discoverSamples } from './discover-samples.js'
+import { discoverSamples, type Notify } from './discover-samples.js'
 import { RejectedStepError } from './explore-error.js'
 import { type ExploreStep, stepPathsIn } from './read-workload.js'
 
@@ -41,7 +41,7 @@ export const isProject = (root: string): boolean =>
 export function discoverProject(
   root: string,
   options: InstallOptions,
-  notify: (text: string) => void,
+  notify: Notify,
   reader = new ManifestReader({ onNotice: notify })
 ): Project {
   const config = readConfig(join(root, 'config'), reader)
@@ -77,23 +77,19 @@ export function discoverProject(
 }
 
 /** Takes back the choice of kabuki that caused the error. It returns undefined if there is none. */
-export function reviseProject(
-  project: Project,
-  options: InstallOptions,
-  error: unknown,
-  notify: (text: string) => void
-): Project | undefined {
+export function reviseProject(project: Project, options: InstallOptions, error: unknown, notify: Notify): Project | undefined {
   if (!(error instanceof RejectedStepError)) return undefined
   if (error.lacksWebhookServer) {
     if (options.webhooks !== undefined || [project.webhooks ?? []].flat().length === 0) return undefined
     notify(
-      "The operator does not serve the project's webhooks with the certificate in {dir}, so kabuki goes on without them. A finding may then need a spec that they would reject or change."
+      "The operator does not serve the project's webhooks with the certificate in {dir}, so kabuki goes on without them. A finding may then need a spec that they would reject or change.",
+      'the webhooks'
     )
     return { ...project, webhooks: [] }
   }
   const steps = project.steps.filter(step => typeof step === 'string' || step.name !== error.step)
   if (steps.length === 0 || steps.length === project.steps.length || error.refusal.includes('webhook')) return undefined
-  notify(`Skipped the sample ${error.step}, because the API rejects it: ${error.refusal}`)
+  notify(`Skipped the sample ${error.step}, because the API rejects it: ${error.refusal}`, `the sample ${error.step}`)
   return { ...project, steps }
 }
 

@@ -26,7 +26,8 @@ interface CrdVersion {
 }
 
 type Crds = readonly KubernetesObject[]
-type Notify = (text: string) => void
+/** `skipped` names a part of the project that is left out because it does not work. */
+export type Notify = (text: string, skipped?: string) => void
 
 /** The first folder with a usable sample is chosen. All but the first also contain other manifests. */
 const sampleFolders = ['config/samples', 'deploy/crds', 'deploy', 'examples', 'example']
@@ -94,7 +95,7 @@ const mapObjects = (files: readonly ManifestFile[], map: (object: KubernetesObje
 function usableSamples(files: readonly ManifestFile[], crds: Crds, notify: Notify): ManifestFile[] {
   return mapObjects(files, (object, path) => {
     const drop = (reason: string): [] => {
-      notify(`Skipped ${object.kind} ${object.metadata.name} in ${path}, because ${reason}.`)
+      notify(`Skipped ${object.kind} ${object.metadata.name} in ${path}, because ${reason}.`, `the sample ${parse(path).name}`)
       return []
     }
     if (!isCustomResource(object) && findCrd(crds, object) === undefined) return [object]

@@ -32,7 +32,7 @@ import { discoverProject, reviseProject } from './discover-project.js'
 import { ExploreError, RejectedStepError } from './explore-error.js'
 import { writeFindingFiles } from './finding-files.js'
 import { type OperatorSettings, resolveOperatorSettings } from './operator-settings.js'
-import { canUseMainThread, type WorkerOptions } from './operator-test-cluster.js'
+import { canUseMainThread, hasMocks, type WorkerOptions } from './operator-test-cluster.js'
 import type { Exploration, ExploreProgress } from './options-progress-and-result.js'
 import { type ExploreStep, readWorkload } from './read-workload.js'
 import { ReferenceCache } from './reference-cache.js'
@@ -115,7 +115,9 @@ export async function explore(options: ExploreOptions): Promise<ExploreReport> {
 export async function exploreAndReport(options: ExploreOptions, commandLine: CommandLineOptions): Promise<Report> {
   const startedMs = performance.now()
   const notices = new Set<string>()
-  const notify = (text: string): void => {
+  const skipped = new Set<string>()
+  const notify = (text: string, skippedPart?: string): void => {
+    if (skippedPart !== undefined) skipped.add(skippedPart)
     if (!notices.has(text)) commandLine.onProgress?.({ type: 'notice', text })
     notices.add(text)
   }
@@ -135,7 +137,7 @@ export async function exploreAndReport(options: ExploreOptions, commandLine: Com
       const limit = options.forMs !== undefined && { forMs: options.forMs - spentMs }
       try {
         const report = await runAndBuildReport({ ...options, ...project, ...limit, [sharedReader]: reader }, commandLine, notify)
-        return { ...report, tookMs: report.tookMs + Math.round(spentMs), notices: [...notices, ...report.notices] }
+        return { ...report, tookMs: report.tookMs + Math.round(spentMs), notices: [...notices, ...report.notices], skipped: [...skipped] }
       } catch (error) {
         const hasTime = performance.now() - startedMs < (options.forMs ?? Number.POSITIVE_INFINITY)
         project = project && hasTime ? reviseProject(project, options, error, notify) : undefined
@@ -235,6 +237,7 @@ async function runAndBuildReport(
       accepted,
       patienceMs: rest.patienceMs,
       hasRealContainers: rest.cluster?.runtime === 'runc',
+      hasMocks: hasMocks(options),
       lacksCoverFlag: !collector.isInstrumented && isGoBinary(program),
       selection:
         commandLine.isListOnly === true

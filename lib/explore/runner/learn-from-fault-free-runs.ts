@@ -75,7 +75,7 @@ export async function probeOperator(
     result = await runFirst({ patienceMs: probeIdleMs / 2, firstWriteMs })
   }
   const { steps } = result.run
-  const error = isIdle(result) ? neverWritesError(result) : failureOf(result)
+  const error = isIdle(result) ? neverWritesError(result) : failureOf(result, options.ignore)
   // Two errors may not recur. An exit during a step may be a race, and an operator that writes at startup may be about
   // to install the kind that a step needs.
   const mayBeTransient =
@@ -125,7 +125,7 @@ export async function learnFromRuns(
     await runMore(firstRuns)
   }
   for (;;) {
-    const failures = results.flatMap(result => failureOf(result) ?? [])
+    const failures = results.flatMap(result => failureOf(result, options.ignore) ?? [])
     if (2 * failures.length > results.length) throw failures[0]
     const runs = results.map(({ run }) => run)
     const learned = learnReference(runs, options)

@@ -46,6 +46,10 @@ export const canUseMainThread = ({ setup, steps, cluster = {} }: Pick<SearchOpti
   steps.every(step => 'objects' in step) &&
   Object.keys(cluster).every(name => ['nodes', 'kubernetesVersion'].includes(name))
 
+/** A user who names a runtime, or wants unknown images to fail, gets the behaviour of any other cluster. */
+export const hasMocks = ({ cluster = {} }: Pick<SearchOptions, 'cluster'>): boolean =>
+  Boolean(cluster.images?.length) && cluster.runtime === undefined && cluster.unknownImages !== 'fail'
+
 export class ExploreWorker implements RunEnvironment {
   readonly cluster: RunningCluster
   readonly operator: Program
@@ -66,8 +70,7 @@ export class ExploreWorker implements RunEnvironment {
 
   static async start(options: WorkerOptions, process: ClusterProcess): Promise<ExploreWorker> {
     const hasImages = Boolean(options.cluster?.images?.length)
-    // A user who names a runtime, or wants unknown images to fail, gets the behaviour of any other cluster.
-    const runsMocks = hasImages && options.cluster?.runtime === undefined && options.cluster?.unknownImages !== 'fail'
+    const runsMocks = hasMocks(options)
     const startOptions = { ...(hasImages ? defaultsWithImages : clusterDefaults), ...options.cluster }
     const cluster = await startClusterIn(process, startOptions, { usesMainThread: options.usesMainThread === true, runsMocks })
     try {

@@ -70,6 +70,8 @@ export interface Exploration {
   /** What the runs without faults showed about the pods, the application and time. */
   readonly facts: readonly string[]
   readonly notices: readonly string[]
+  /** The reasons why the exploration cannot pass, whatever its plans show. */
+  readonly doubts?: readonly string[]
   readonly excused: readonly string[]
   /** The first step that there was no time to learn. */
   readonly firstOmitted?: string | undefined

@@ -5,14 +5,23 @@
 
 import { setMaxListeners } from 'node:events'
 import { availableParallelism, freemem } from 'node:os'
+import { hasFullLoopbackRange } from '../../cluster/index.js'
 import { busyDetectionWarning, isProgramBusy } from '../../runtime/platform/index.js'
 import { canIsolate } from '../../testing/index.js'
-import { clockTimeoutNotices, describeFacts, describeFailedCalls, describeUnreadySample, tickLeadMs } from '../analysis/index.js'
+import {
+  clockTimeoutNotices,
+  describeBrokenMocks,
+  describeFacts,
+  describeFailedCalls,
+  describeUnreadySample,
+  tickLeadMs
+} from '../analysis/index.js'
 import { cacheReference, searchWithCachedReference } from './cached-reference-search.js'
 import { ClusterPool } from './cluster-pool.js'
 import { type LateWrite, type LearnedReference, learnFromRuns, probeOperator } from './learn-from-fault-free-runs.js'
 import { learningBudgetMs } from './learning-budget.js'
 import { detectOverload } from './machine-overload-detection.js'
+import { hasMocks } from './operator-test-cluster.js'
 import type { Exploration, SearchOptions } from './options-progress-and-result.js'
 import { selectPlans } from './plan-selection.js'
 import { Search, type SearchContext, timerMarginMs } from './run-all-plans.js'
@@ -48,9 +57,7 @@ async function runPhases(input: SearchOptions): Promise<Exploration> {
     options.onProgress?.({ type: 'notice', text })
   }
   pool.notice = notice
-  const overload = detectOverload()
-  if (overload !== undefined) notice(`${overload} This run will be slow.`)
-  if ((await isProgramBusy(process.pid)) === undefined) notice(busyDetectionWarning())
+  await reportMachineLimits(notice)
   const explorer = new Explorer({ pool, options, signal, patienceMs, notice, deadlineMs: startedMs + forMs })
   let ended: Exploration['ended'] = 'done'
   try {
@@ -63,7 +70,8 @@ async function runPhases(input: SearchOptions): Promise<Exploration> {
   }
   const { search } = explorer
   const findings = options.isListOnly ? [] : (search?.findings ?? [])
-  const runs = [...(search?.trials.reference.inputRuns ?? []), ...findings.map(({ run }) => run)]
+  const faultFreeRuns = search?.trials.reference.inputRuns ?? []
+  const runs = [...faultFreeRuns, ...findings.map(({ run }) => run)]
   const { rights } = pool
   const facts = search === undefined ? [] : describeFacts(search.trials.reference, search.idleMs)
   const plans = search?.planResults(findings) ?? []
@@ -78,13 +86,24 @@ async function runPhases(input: SearchOptions): Promise<Exploration> {
       ...notices,
       ...describeFailedCalls(runs.flatMap(({ steps }) => steps)),
       ...[(search && describeUnreadySample(search.trials.reference)) ?? []].flat(),
-      ...clockTimeoutNotices(findings.flatMap(({ verdict, run }) => (verdict === 'note' ? [] : run)))
+      ...clockTimeoutNotices([...faultFreeRuns, ...findings.flatMap(({ verdict, run }) => (verdict === 'note' ? [] : run))])
     ],
+    doubts: hasMocks(options) ? describeBrokenMocks(search?.trials.reference.runs ?? []) : [],
     excused: [...(search?.excused ?? [])].sort(),
     ...(rights && { rights }),
     ...(explorer.fields && { rejectedFields: explorer.fields.rejected }),
     ms: performance.now() - startedMs
   }
+}
+
+async function reportMachineLimits(notice: (text: string) => void): Promise<void> {
+  const overload = detectOverload()
+  if (overload !== undefined) notice(`${overload} This run will be slow.`)
+  if ((await isProgramBusy(process.pid)) === undefined) notice(busyDetectionWarning())
+  if (!(await hasFullLoopbackRange()))
+    notice(
+      'On this system, the operator cannot reach the addresses of pods and Services, even with a mock. If it calls them, explore it on Linux.'
+    )
 }
 
 const defaultJobs = (): number =>

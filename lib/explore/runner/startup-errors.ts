@@ -18,7 +18,7 @@ export const portInUse = /address already in use|EADDRINUSE|only one usage of ea
 const lacksToken = /serviceaccount\/token: no such file/
 
 /** Returns the reason why a run without faults cannot serve as a reference. */
-export function failureOf({ run, operatorRequests }: RunResult): ExploreError | undefined {
+export function failureOf({ run, operatorRequests }: RunResult, ignore: readonly string[] = []): ExploreError | undefined {
   const { log, steps, exits } = run
   const [exit] = exits
   const last = steps.at(-1)
@@ -44,7 +44,7 @@ export function failureOf({ run, operatorRequests }: RunResult): ExploreError | 
     return new ExploreError(
       'restless',
       `the operator never settles in step ${last.name}, with no fault injected`,
-      withFailedCalls(run, neverSettlesAdvice(run)),
+      withFailedCalls(run, neverSettlesAdvice(run, ignore)),
       log
     )
   return undefined
@@ -85,8 +85,8 @@ function deniedAdvice(operatorRequests: RunResult['operatorRequests']): string |
   return denied && `The operator is not allowed to ${denied.verb} ${denied.resource}. Grant that in the --rbac files, or omit --rbac.`
 }
 
-function neverSettlesAdvice({ steps, secrets = [] }: RecordedRun): string {
-  const [flapping] = steps.slice(-1).map(describeFlapping)
+function neverSettlesAdvice({ steps, secrets = [] }: RecordedRun, ignore: readonly string[]): string {
+  const [flapping] = steps.slice(-1).map(step => describeFlapping(step, ignore))
   if (flapping !== undefined) {
     const names = new NameNormalizer([...secrets, ...steps.flatMap(({ changes }) => changes.map(({ object }) => object))], noNamePatterns)
     return `${names.withoutSecrets(flapping)}\nFix the loop, or pass a simpler sample as the steps.`

@@ -113,11 +113,8 @@ async function waitAndRecord(run: ActiveRun, patienceMs: number, isOver: IdleWai
   const from = run.recorder.position
   const { isAtRest, idleGaps } = await waitUntilQuiet(run, {
     isOver,
-    // The user may have chosen to ignore such a condition.
     shouldAbort: () =>
-      run.spec.reference === undefined &&
-      !run.environment.options.ignore?.length &&
-      describeFlapping(run.recorder.since(from)) !== undefined,
+      run.spec.reference === undefined && describeFlapping(run.recorder.since(from), run.environment.options.ignore) !== undefined,
     referenceStep,
     limitMs: stepMsMax + 2 * patienceMs + (referenceStep?.ms ?? 0)
   })
