@@ -182,15 +182,15 @@ t.test('an id from an earlier release still accepts its findings, with a notice 
 t.test('a pass says what was not tried, and how many differences were excused', async t => {
   t.match(
     formatReportText(report({ excused: ['a', 'b'] })),
-    /Not tried: each field \(--fields\), updates .*periodic\s+reads.*\nExcused: 2 differences/s
+    /Not tried: each field \(--fields\), updates .*periodic\s+reads.*\nIgnored as harmless: 2 differences/s
   )
 })
 
 t.test('a pass names the limits of simulated pods and of its waits', async t => {
-  t.match(report().notTried.join(), /Secrets and ConfigMaps .*35s of silence/)
+  t.match(report().notTried.join(), /Secrets and ConfigMaps .*35s of idle time/)
   const { notTried } = report({}, { hasRealContainers: true, patienceMs: 20_000 })
   t.notMatch(notTried.join(), 'Secrets')
-  t.match(notTried.join(), 'than 20s of silence')
+  t.match(notTried.join(), 'than 20s of idle time')
 })
 
 t.test('there is no verdict if failed calls may explain a difference', async t => {

@@ -41,6 +41,10 @@ function parseCommandLine(text: string): string[] {
 }
 
 const example = `
+kabuki first applies the steps without faults, to learn the right state. It then
+runs plans, each of which repeats the steps with one fault or update. A wrong
+state raises an alarm, and an alarm that repeats is a finding.
+
 Examples:
   kabuki explore -- ./bin/manager
   kabuki explore config/samples --crds config/crd --rbac config/rbac -- \\
@@ -73,32 +77,43 @@ export const define = (command: Command): void =>
       'set an environment variable for the operator, which does not inherit yours; repeatable',
       parseEnvVariable
     )
-    .option('--deployment <name>', 'its Deployment, if the manifests have several', parseNonEmpty)
+    .option(
+      '--deployment <name>',
+      'the Deployment that has the operator’s environment variables, if the manifests have several',
+      parseNonEmpty
+    )
     .option('--no-deployment', 'neither take variables from its Deployment nor create its Pod')
     .option(
       '--upgrade-from <command>',
       'the whole command line of its old version, in quotes; adds plans that upgrade from it',
       parseCommandLine
     )
-    .option('--in-cluster', 'let the operator log in as it does in a pod; default: only if it sends no request otherwise')
+    .option('--in-cluster', 'give the operator a service account token, as in a pod; default: only if it does not connect with $KUBECONFIG')
     .option('--no-isolate', 'let the operator reach servers outside the cluster, even where Linux could block them')
-    .option('--clock', 'make a Node operator follow the cluster’s clock, and require it of a Go operator; see `kabuki clock go-flag`')
+    .option(
+      '--clock',
+      'skip waits by making a Node operator follow the cluster’s clock; a Go operator must be built with `kabuki clock go-flag`'
+    )
     .option('--no-clock', 'keep real time, even for an operator that was built with the clock')
     .optionsGroup('Runs:')
     .option('--for <duration>', 'stop after this long; default: when all plans have run', durationParser(timerMsMax, 1_000))
-    .option('--plan <id>', 'run only this plan; * is a wildcard, and none runs without faults; repeatable', repeatable(parseNonEmpty))
+    .option(
+      '--plan <id>',
+      'run only this plan (see --list); * is a wildcard, and "none" runs the steps without faults; repeatable',
+      repeatable(parseNonEmpty)
+    )
     .option('--fields', 'instead of injecting faults, set, change and remove each field that the CRD’s schema describes')
     .option('--resize', 'add steps that expand the volumes of your custom objects, and scale them up and down')
     .option('--list', 'observe the operator and print the plan ids without running the plans')
     .option(
       '--patience <duration>',
-      'how long an idle operator has to fix a difference; default: 65s, or up to 125s with the clock',
+      'how long an idle operator gets to repair a wrong state before that is a finding; default: 65s, or up to 125s with the clock',
       durationParser(3_600_000, 500)
     )
-    .option('--no-cache', 'neither use nor keep a reference in ~/.cache/kabuki/explore')
+    .option('--no-cache', 'do not reuse or save the runs without faults, which are cached in ~/.cache/kabuki/explore')
     .option(
       '--rest <duration>',
-      'how much time passes at rest, if the operator follows the clock; default: 1d',
+      'how much idle time a "rest" plan skips, to test the timers of an operator that follows the cluster’s clock; default: 1d',
       durationParser(advanceMsMax, 60_000)
     )
     .option('--jobs <n>', 'number of clusters to run in parallel; default: based on cores and memory', integerParser(1, jobsMax))

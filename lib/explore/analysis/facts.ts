@@ -36,14 +36,14 @@ function describeCalls({ inputRuns }: Reference): string[] {
 
 function describeTime({ runs: [run] }: Reference, waitedMs: number): string {
   if (run?.followsClock && run.schedule === undefined && waitedMs === 0)
-    return 'The last step was not reached in time to look for a schedule.'
+    return 'There was no time to check whether the operator acts on a schedule. Increase --for.'
   if (run?.schedule === undefined)
     return run?.followsClock
       ? `In ${formatDuration(waitedMs)} of idle time, the operator created nothing at even intervals.`
-      : "The operator does not follow the cluster's clock, so a schedule shows only if a run meets it."
+      : "The operator does not follow the cluster's clock, so its scheduled work is tested only if it falls within a run."
   const { keys, periodMs, fields } = run.schedule
   const ignored = fields.length === 0 ? '' : `, and ignores ${firstNames(fields, namesMax)}`
-  return `With time alone, the operator creates ${keys[0]} every ${formatDuration(periodMs)}. kabuki compares how many one tick creates${ignored}. By default, a rest then lasts ${restTicks} ticks.`
+  return `With time alone, the operator creates ${keys[0]} every ${formatDuration(periodMs)}. kabuki compares how many one tick creates${ignored}. By default, a "rest" plan then lasts ${restTicks} ticks.`
 }
 
 /** The longest text usually has the cause. */

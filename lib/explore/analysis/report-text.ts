@@ -49,7 +49,8 @@ const withOutcome = (plans: readonly ReportedPlan[], requested: ReportedPlan['ou
 function referenceLines({ steps, references, masks }: Report): string[] {
   if (references === 0) return []
   const agreed = `${references} runs without faults agree`
-  const masked = masks.length === 0 ? [`${agreed}. Nothing is masked.`] : list(`${agreed}. These values vary and are masked:`, masks)
+  const masked =
+    masks.length === 0 ? [`${agreed}. No value varies between them.`] : list(`${agreed}. These values vary and are not compared:`, masks)
   return [formatWrappedList('Steps: ', steps, width), ...masked]
 }
 
@@ -165,7 +166,7 @@ function limitsOfPass({ result, ended, excused = [], notTried = [] }: Report): s
   if (result !== 'passed' || ended === 'listed') return []
   return [
     `Not tried: ${notTried.join(', ')}.`,
-    `Excused: ${formatCount(excused.length, 'difference')}${excused.length > 0 ? ' (see -o json)' : ''}.`
+    `Ignored as harmless: ${formatCount(excused.length, 'difference')}${excused.length > 0 ? ' (see -o json)' : ''}.`
   ]
 }
 

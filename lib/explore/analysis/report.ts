@@ -225,7 +225,7 @@ function notTriedOf({ plans, rejectedFields, rights }: ExplorationResult, option
     options.lacksCoverFlag === true && 'how much of the operator ran (go build -cover)',
     !hasRealContainers && 'whether pods have their Secrets and ConfigMaps (--runtime runc)',
     options.hasMocks === true && 'work that needs a successful call to a mock if the mock answers with an error',
-    `work that follows more than ${formatDuration(Math.min(patienceMs, usualTimerMsMax))} of silence`,
+    `what the operator does after more than ${formatDuration(Math.min(patienceMs, usualTimerMsMax))} of idle time`,
     !isAboutFields && 'failures of periodic reads or of calls to the application'
   ].filter(text => text !== false)
 }
@@ -257,10 +257,15 @@ function noVerdictReasons(
     plans.length === 0 && ended === 'done' && (selection === 'none' || (selection === 'some' && all.some(hasFired)))
   return [
     ended === 'interrupted' && 'the run was interrupted',
-    unconfirmed.length > 0 && `${formatCount(unconfirmed.length, 'alarm')} could not be confirmed in time`,
-    undecided > 0 && `${formatCount(undecided, 'plan')} stayed undecided`,
+    unconfirmed.length > 0 && `${formatCount(unconfirmed.length, 'alarm')} could not be confirmed in time; run again with more time`,
+    undecided > 0 && `${formatCount(undecided, 'plan')} stayed undecided; see the reasons, and retry with --plan`,
     isTooFew && `time ran out after ${fired} of ${formatCount(plans.length, 'plan')}, and passing requires ${needed}; increase --for`,
-    fired === 0 && !isTooFew && !isNoFaultRequested && (fields === undefined ? 'no fault fired' : 'no field could be tried')
+    fired === 0 &&
+      !isTooFew &&
+      !isNoFaultRequested &&
+      (fields === undefined
+        ? 'no fault fired, so nothing was tested; choose other plans (--list) or steps'
+        : 'no field could be tried; check the sample, or omit --fields')
   ].filter(reason => reason !== false)
 }
 

@@ -18,7 +18,7 @@ export function cacheReference(
 ): void {
   if (firstOmitted !== undefined) return
   const problem = options.cache?.write({ runs: cacheableRuns(reference), quietMs, idleMs, fixedPorts, inCluster: pool.inCluster })
-  if (problem !== undefined) notice(`The reference could not be kept for a replay: ${problem}`)
+  if (problem !== undefined) notice(`The runs without faults could not be cached, so a replay will repeat them: ${problem}`)
 }
 
 /** Resolves to true if the search ran against a valid cached reference. Otherwise the caller has to learn a new reference. */
@@ -29,7 +29,10 @@ export async function searchWithCachedReference(context: SearchContext, search: 
   const cached = options.forMs === undefined ? options.cache?.read() : undefined
   const reference = cached && learnReference(cached.runs, options).reference
   if (cached === undefined || reference === undefined) return false
-  options.onProgress?.({ type: 'notice', text: 'Using the reference from an earlier run, and checking that it still holds.' })
+  options.onProgress?.({
+    type: 'notice',
+    text: 'Using what an earlier run learned, and checking that the operator still behaves the same. Pass --no-cache to learn it again.'
+  })
   const { size, spare, inCluster } = pool
   await pool.setInClusterLogin(cached.inCluster)
   const isSerial = cached.fixedPorts.length > 0

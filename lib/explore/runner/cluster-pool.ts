@@ -85,7 +85,7 @@ export class ClusterPool {
     this.isSerial = true
     this.size = 1
     this.spare = 0
-    this.notice(`${reason}, so runs cannot overlap. Use {port} in its command to go faster.`)
+    this.notice(`${reason}, so runs cannot overlap. To run them in parallel, replace the port number in its command with {port}.`)
   }
 
   /** Call this only after all runs have finished or been aborted. */

@@ -306,7 +306,10 @@ function validateOptions(options: ExploreOptions): void {
     [['undefined', 'string'].includes(typeof options.cache), 'cache must be the path of a folder'],
     [['undefined', 'boolean'].includes(typeof options.fields), 'fields must be true or false'],
     [['undefined', 'boolean'].includes(typeof options.resize), 'resize must be true or false'],
-    [options.fields !== true || options.upgradeFrom === undefined, 'fields and an upgrade cannot be explored in one run: pass one of them'],
+    [
+      options.fields !== true || options.upgradeFrom === undefined,
+      'fields and an upgrade cannot be explored in one run: omit --fields or --upgrade-from'
+    ],
     [allHaveType(env, 'string'), 'env must be an object of strings'],
     [isDuration(options.forMs) && isDuration(options.patienceMs), 'forMs and patienceMs must be numbers above 0'],
     [isDuration(options.restMs), 'restMs must be a number above 0'],

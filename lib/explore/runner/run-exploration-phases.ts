@@ -170,7 +170,9 @@ class Explorer {
     const { options } = this.#context
     await this.#planFields()
     if (learned.firstOmitted !== undefined)
-      context.notice(`Learning used up its share of --for, so the steps from ${learned.firstOmitted} on are not tested. Increase --for.`)
+      context.notice(
+        `The runs without faults took too much of the time limit, so the steps from ${learned.firstOmitted} on are not tested. Increase --for.`
+      )
     for (const text of describeFacts(learned.reference, learned.idleMs)) options.onProgress?.({ type: 'notice', text })
     const { updates, faults } = selectPlans(learned.reference, options, this.fields?.plans)
     const plans = { updates, faults: faults.filter(({ kind }) => kind !== 'leader' || !isSerial) }

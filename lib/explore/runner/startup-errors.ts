@@ -67,7 +67,7 @@ export const withFailedCalls = ({ steps, log }: RecordedRun, advice: string): st
   ].join('\n')
 
 const connectAdvice =
-  'The operator must use $KUBECONFIG, or log in as in a pod, which needs a mount namespace. If it takes a flag, pass {kubeconfig}. Set other environment variables with --env.'
+  'The operator must use $KUBECONFIG. If it takes the path as a flag, write {kubeconfig} as the value. In-cluster login works only on Linux, with permission to create a mount namespace. Set other environment variables with --env.'
 const crdAdvice = 'Pass the CustomResourceDefinitions with --crds, and make sure that they serve that version.'
 
 function exitAdvice({ log }: RecordedRun, operatorRequests: RunResult['operatorRequests']): string {
@@ -92,6 +92,7 @@ function neverSettlesAdvice({ steps, secrets = [] }: RecordedRun, ignore: readon
     return `${names.withoutSecrets(flapping)}\nFix the loop, or pass a simpler sample as the steps.`
   }
   const write = steps.at(-1)?.requests.findLast(({ changed }) => changed)
-  if (write === undefined) return detectOverload() ?? 'The operator writes nothing, but it keeps a CPU busy.'
+  if (write === undefined)
+    return detectOverload() ?? 'The operator writes nothing, but it keeps a CPU busy. Look for a loop that never waits.'
   return `It keeps changing ${write.resource} ${write.name}. Fix the loop, or pass the field to --ignore if this is intended.`
 }

@@ -38,7 +38,7 @@ export async function exploreDespiteStatus(
     const { cache: _, forMs, ignore = [], ...rest } = options
     const [patterns, spentMs] = [statusPatternsOf(error), performance.now() - startedMs]
     if (options.isListOnly || spentMs >= (forMs ?? Number.POSITIVE_INFINITY)) throw error
-    const text = `The operator has a race even without faults: ${error.differences[0]}. kabuki goes on without comparing ${patterns.join(' and ')}, but the run cannot pass.`
+    const text = `The operator has a race even without faults: ${error.differences[0]}. kabuki goes on without comparing ${patterns.join(' and ')}, but the run cannot pass. Fix the race, or pass the field to --ignore.`
     options.onProgress?.({ type: 'notice', text })
     const second = await explore({ ...rest, ignore: [...ignore, ...patterns], ...(forMs !== undefined && { forMs: forMs - spentMs }) })
     const hasFailed = second.findings.some(

@@ -47,5 +47,7 @@ function noteReasonOf({ fault, isFaultStep, phase, expected }: StepContext, isRu
   if (isRunInReference) return 'Running a command and recording that it ran cannot be atomic, so a command must be safe to repeat.'
   if (phase.silenceMs >= overtimeMs && phase.ms - expected.samples[0].step.ms >= overtimeMs)
     return 'The operator may run this command on a timer.'
-  return isFaultStep && (fault === 'old-list' || fault === 'drift') ? 'The command was right for the state that it saw.' : undefined
+  return isFaultStep && (fault === 'old-list' || fault === 'drift')
+    ? 'The command was right for the state that the operator saw.'
+    : undefined
 }

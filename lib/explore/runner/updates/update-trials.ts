@@ -100,7 +100,9 @@ export class UpdateTrials {
     // One rejected field must not excuse the others that the same step changes, so each is tried alone.
     const pairs = sample && plan.field === undefined && first.verdict.isRejected ? splitByField(sample.versions()) : []
     if (pairs.length > splitFieldsMax)
-      this.#runner.notice(`Step ${plan.step} was rejected. Only ${splitFieldsMax} of its ${pairs.length} changed fields were tried alone.`)
+      this.#runner.notice(
+        `Step ${plan.step} was rejected. Only ${splitFieldsMax} of its ${pairs.length} changed fields were tried alone. Split the step to test the others.`
+      )
     const parts = (pairs.length > 1 ? pairs.slice(0, splitFieldsMax) : []).map(async pair => {
       const { routesFor } = sample as UpdateSample
       const part = { ...plan, routes: () => routesFor(pair), sample: { routesFor, versions: () => pair } }
