@@ -2,7 +2,7 @@
 
 import '../long-only.js'
 import { spawn } from 'node:child_process'
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import t from 'tap'
 import { ClusterPool } from '../../lib/explore/runner/cluster-pool.js'
@@ -45,6 +45,24 @@ t.test('the clusters of a pool share a tuned process, and their runs are repeate
   await Promise.all([run(), run()])
   t.equal(pids.length, 4)
   t.match(notices, [/A run is repeated .* did not respond/])
+})
+
+t.test('a run is repeated if its cluster is killed, whatever error that causes', linuxTest, async t => {
+  const [pids, notices]: [number[], string[]] = [[], []]
+  async function setup(cluster): Promise<void> {
+    const { pid } = await callControl(controlSocketPath(cluster.dataDir), { method: 'ping', params: {} }, limitMs)
+    if (pids.push(pid) > 1) return
+    cluster.reset = async () => {
+      process.kill(pid, 'SIGKILL')
+      await until('the process is gone', async () => !existsSync(`/proc/${pid}`), limitMs)
+      throw new Error('the operator does not follow the clock')
+    }
+  }
+  const pool = new ClusterPool({ steps: [], command, program: { crds }, usesMainThread: true, setup }, 1)
+  pool.notice = text => notices.push(text)
+  t.teardown(() => pool.stop())
+  await pool.run(() => ({ patienceMs: 100, lastStep: 'start' }), 'first', new AbortController().signal)
+  t.match(notices, [/A run is repeated .* was killed/])
 })
 
 t.test('an exploration that is killed together with its clusters leaves no directory and no process', linuxTest, async t => {

@@ -160,7 +160,7 @@ export class ClusterPool {
       await worker.endRun()
       // After an internal failure, the cluster's state is unknown.
       if (!job.signal.aborted) worker.needsReplacement = true
-      this.#handleFailure(job, error)
+      this.#handleFailure(job, worker.process.failure ?? error)
     }
     if (next !== undefined) await this.#runChain(worker, next, length + 1)
   }

@@ -52,6 +52,7 @@ export const hasMocks = ({ cluster = {} }: Pick<SearchOptions, 'cluster'>): bool
 
 export class ExploreWorker implements RunEnvironment {
   readonly cluster: RunningCluster
+  readonly process: ClusterProcess
   readonly operator: Program
   readonly options: WorkerOptions
   /** Set if the cluster must not be reused, because a user's step is still running or the run failed. */
@@ -61,8 +62,9 @@ export class ExploreWorker implements RunEnvironment {
   #standby: Program | undefined
   #oldVersion: Program | undefined
 
-  private constructor(cluster: RunningCluster, operator: Program, options: WorkerOptions, baseline: Baseline) {
+  private constructor(cluster: RunningCluster, process: ClusterProcess, operator: Program, options: WorkerOptions, baseline: Baseline) {
     this.cluster = cluster
+    this.process = process
     this.operator = operator
     this.options = options
     this.#baseline = baseline
@@ -88,7 +90,7 @@ export class ExploreWorker implements RunEnvironment {
       await options.setup?.(cluster)
       await cluster.settled()
       await cluster.remember()
-      return new ExploreWorker(cluster, operator, options, await fetchBaseline(cluster))
+      return new ExploreWorker(cluster, process, operator, options, await fetchBaseline(cluster))
     } catch (error) {
       await cluster.stop()
       throw error
