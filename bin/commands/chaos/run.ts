@@ -138,7 +138,10 @@ function faultLines(run: LiveRun): string[] {
 
 function apiLines({ stats }: LiveRun): string[] {
   const { operations, acknowledged, inDoubt, exercised } = stats.counts()
-  return [`${operations} operations, ${acknowledged} writes acknowledged, ${inDoubt} in doubt`, countTable('EXERCISED', exercised)]
+  return [
+    `${operations} operations, ${acknowledged} writes acknowledged, ${inDoubt} with unknown outcome`,
+    countTable('EXERCISED', exercised)
+  ]
 }
 
 function verdictLines(
