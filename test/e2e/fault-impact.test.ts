@@ -88,6 +88,6 @@ t.test('commands report the impact of faults on a cluster with a workload', { sk
     await cluster.kubectlOk('delete', 'pods', '--all')
     const { code, report } = await run
     t.equal(code, 1)
-    t.match(report.violations, [{ excerpt: /Deployment default\/web: .*has no node/ }, { excerpt: /no ready endpoint/ }])
+    t.match(report.violations, [{ excerpt: /Deployment web: 0 of 1 ready\npod\/web-.*has no node/ }, { excerpt: /no ready endpoint/ }])
   })
 })
