@@ -19,7 +19,7 @@ export const parts: readonly Part[] = [
   { name: 'mutation', files: /^mutation\//, isBackground: true },
   {
     name: 'simulations',
-    files: /^(chaos\/|checkers\/|faults\/(?!stacking)|kubernetes\/controllers|dashboard\/playground\/election|user-actors\/benchmark)/,
+    files: /^(chaos\/|checkers\/|faults\/(?!stacking)|kubernetes\/controllers|dashboard\/playground\/election|user-actors\/(benchmark|guided))/,
     isBackground: true
   },
   { name: 'install', files: /^e2e\/package-install/, isBackground: true },

@@ -1,6 +1,7 @@
 // Runs the commands of docs/guides/write-actors.md in a project that has the packed tarball installed, and compares their output with the
 // guide. Also checks that the TypeScript examples in the pages about actors compile under `strict`.
 
+import { packInto } from '../packed-tarball.js'
 import '../long-only.js'
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -38,8 +39,8 @@ t.test('the commands in write-actors.md work with the packed tarball', long, asy
     await shell('test ! -e .kabuki/control.sock || npx kabuki down')
     rmSync(folder, { recursive: true, force: true })
   })
-  t.hasStrict(await shell(`npm pack --silent --ignore-scripts --pack-destination '${folder}'`, process.cwd()), { fails: false })
-  t.hasStrict(await shell('npm init -y && npm install ../kabuki-*.tgz typescript'), { fails: false })
+  packInto(folder)
+  t.hasStrict(await shell('npm init -y && npm install ../kabuki.tgz typescript'), { fails: false })
 
   const pages = [guide, 'docs/reference/actors.md', 'docs/internals/actor-model.md'].map(page => readFileSync(page, 'utf8'))
   const code = pages.flatMap(page => page.match(/(?<=^```ts\n)import .*?(?=^```)/gms) ?? [])

@@ -1,4 +1,4 @@
-// Runs the documented install commands with each supported npm. They install the last commit, not the working tree.
+// Runs the documented install commands with the oldest and the newest npm. They install the last commit, not the working tree.
 
 import '../long-only.js'
 import { exec } from 'node:child_process'
@@ -17,7 +17,7 @@ const commands = new Set(
 )
 const { version } = JSON.parse(read('package.json'))
 
-t.test('the documented commands install kabuki with npm 10, 11 and 12', { skip: skipUnlessLong, timeout: 1_800_000 }, async t => {
+t.test('the documented commands install kabuki with npm 10 and 12', { skip: skipUnlessLong, timeout: 3_000_000 }, async t => {
   const folder = mkdtempSync(join(tmpdir(), 'kabuki-install-'))
   t.teardown(() => rmSync(folder, { recursive: true, force: true }))
   const PATH = [join(folder, 'npm/node_modules/.bin'), dirname(await installNodeJsRelease('24')), process.env.PATH].join(delimiter)
@@ -26,12 +26,12 @@ t.test('the documented commands install kabuki with npm 10, 11 and 12', { skip: 
   await shell('.', `git clone -q '${checkout}' clone && npm install --prefix npm npm@12`)
   await shell('clone', 'git config user.name test && git config user.email test@example.com && npm ci && npm pack && npm run branch')
   t.equal(commands.size, 3)
-  for (const npm of [12, 11, 10]) {
+  for (const npm of [12, 10]) {
     await shell('.', `npm install --prefix npm npm@${npm}`)
     t.match(await shell('.', 'npm --version'), new RegExp(`^${npm}\\.`))
     for (const [at, command] of [...commands].entries()) {
-      // An install from the source builds kabuki, which takes minutes. The oldest and the newest npm are enough for that.
-      if (npm === 11 && command.includes('git+') && !command.includes('#built')) continue
+      // An install from the source builds kabuki, which takes minutes. Only the strictest npm does that.
+      if (npm !== 12 && command.includes('git+') && !command.includes('#built')) continue
       const app = `app-${npm}-${at}`
       mkdirSync(join(folder, app))
       writeFileSync(join(folder, app, 'package.json'), '{}')

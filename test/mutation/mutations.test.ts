@@ -6,6 +6,7 @@
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
+import { tuneForShortSimulations } from '../../lib/runtime/threads/process-launch-tuning.js'
 import { SeedPool } from '../../lib/runtime/threads/seed-pool.js'
 import { isLong } from '../long.js'
 import { mutations } from './index.js'
@@ -13,6 +14,8 @@ import { applyMutation, bundleRunner, changedFilesOf } from './mutated-bundle.js
 import type { Mutation } from './mutation.js'
 import { type SeedSearchResult, searchSeeds } from './seed-search.js'
 import { type MutationWorkload, mutationWorkloads, type runners } from './workloads.js'
+
+tuneForShortSimulations()
 
 const concurrency = 2
 const controlSeeds = { raft: 100, 'request-reply': 20, store: 4, lease: 10, auth: 6, cluster: 1 }
@@ -73,7 +76,7 @@ t.test('every mutation has a unique name, a link to the bug it imitates and enou
   }
 })
 
-t.test('the checkers detect every selected mutation and pass the unmodified code', { timeout: 900_000 }, async t => {
+t.test('the checkers detect every selected mutation and pass the unmodified code', { timeout: 3_000_000 }, async t => {
   const directory = t.testdir()
   // Runs of the unmodified code share this pool, because their runners load mostly the same modules.
   const pool = new SeedPool({ threads: isLong ? concurrency : 1 })

@@ -80,7 +80,7 @@ async function runJob(job: Job, slot: number, logFolder: string): Promise<Attemp
   const log = path.join(logFolder, `${name.replace(/\W+/g, '-')}.${Date.now().toString(36)}.log`)
   const output = fs.openSync(log, 'a')
   const startedMs = performance.now()
-  const env = { ...process.env, TAP_JOB_ID: String(slot), ...variables }
+  const env = { ...process.env, TAP_JOB_ID: String(slot), TEST_RUN_FOLDER: path.resolve(logFolder), ...variables }
   const child = spawn(command[0], command.slice(1), { env, stdio: ['ignore', output, output], detached: true })
   if (job.isBackground) lowerPriority(child.pid as number)
   const endGroup = (signal: NodeJS.Signals): void => {

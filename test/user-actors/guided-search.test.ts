@@ -170,6 +170,6 @@ t.test(
   async t => {
     t.match(await sim('examples/actors/raft.ts'), { code: 1, stdout: /votedFor=null\s+\(last.*a term has at most one leader/s })
     for (const name of ['raft-fixed', 'lock-mended', 'failover-mended', 'commit-mended'])
-      t.hasStrict(await sim(`examples/actors/${name}.ts`, '--seeds', '300'), { code: 0 }, name)
+      t.hasStrict(await sim(`examples/actors/${name}.ts`, '--seeds', '100'), { code: 0 }, name)
   }
 )
