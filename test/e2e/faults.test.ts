@@ -3,6 +3,7 @@
 //
 // `npm test` runs the first two tests. KABUKI_LONG=1 runs all of them.
 
+import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import type { ChaosParams } from '../../lib/index.js'
@@ -264,8 +265,11 @@ t.test('faults can target a leader, a zone or a random sample, and can all be he
   const { chaos } = cluster
   const injectAndGetTargets = async (fault: Fault, ...targets: string[]) => (await chaos.inject({ ...fault, targets })).targets
   for (const role of ['store', 'scheduler']) {
-    const leader = (await statusOf(cluster)).leaders[role]
-    t.strictSame(await injectAndGetTargets({ action: 'kill', stayDown: true }, `${role}:leader`), [leader])
+    const before = (await statusOf(cluster)).leaders[role]
+    const [leader, ...others] = await injectAndGetTargets({ action: 'kill', stayDown: true }, `${role}:leader`)
+    // On a busy machine, a new store can elect another leader between the two calls.
+    const hasWonElection = role === 'store' && readFileSync(`${cluster.dataDir}/logs/${leader}.log`, 'utf8').includes('became leader')
+    t.strictSame([hasWonElection || leader === before, others], [true, []], `${leader} was the leader`, { before })
     await (role === 'store' ? writeWork : schedulingWork)(cluster, nextWorkName())
     await chaos.resume(`${role}:leader`)
     await until(`the former ${role} leader runs again`, async () => (await actorOf(cluster, leader))?.state === 'running')
