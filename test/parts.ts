@@ -19,10 +19,11 @@ export const parts: readonly Part[] = [
   { name: 'mutation', files: /^mutation\//, isBackground: true },
   {
     name: 'simulations',
-    files: /^(chaos\/|checkers\/|faults\/(?!stacking)|kubernetes\/controllers|dashboard\/playground\/election|user-actors\/(benchmark|guided))/,
+    files:
+      /^(chaos\/|checkers\/|faults\/(?!stacking)|kubernetes\/controllers|dashboard\/playground\/election|user-actors\/(benchmark|guided))/,
     isBackground: true
   },
-  { name: 'install', files: /^e2e\/package-install/, isBackground: true },
+  { name: 'install', files: /^(e2e\/package-install|containers\/image-store)/, isBackground: true },
   { name: 'planted', files: /^e2e\/planted/ },
   { name: 'explore-command', files: /^e2e\/explore-command/ },
   { name: 'explore', files: /^(e2e|docs)\/explore/ },

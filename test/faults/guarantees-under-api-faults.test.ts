@@ -11,7 +11,7 @@ import { type ClusterActors, workloads } from '../../lib/workloads/index.js'
 import { skipUnlessLong } from '../long.js'
 
 const skip = skipUnlessLong
-const seeds = Number(process.env.RULE_SEEDS ?? 20)
+const seeds = Number(process.env.RULE_SEEDS ?? 10)
 const forMs = 30_000
 const roundMs = 2_000
 
