@@ -212,7 +212,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/kubernetes/fabric': { imports: [...component, 'lib/kubernetes/proxy'] },
 
   'lib/containers/registry': { imports: ['lib/runtime/std'] },
-  'lib/containers/registry/node': { imports: ['lib/runtime/std', 'lib/containers/registry'], node: true },
+  'lib/containers/registry/node': { imports: ['lib/runtime/std', 'lib/io/network', 'lib/containers/registry'], node: true },
   'lib/containers/image-store': { imports: ['lib/runtime/std', 'lib/containers/registry'] },
   'lib/containers/image-store/node': {
     imports: ['lib/runtime/std', ...of('io', 'network namespace/node'), ...of('containers', 'registry registry/node image-store')],

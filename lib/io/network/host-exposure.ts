@@ -16,6 +16,7 @@ import { candidateHostPorts, type Listener, privilegedPortMax, type SocketAddres
 import { type AddressTable, isLoopback, loopback } from './address-table.js'
 import { dialHost, hasOwnNetwork, listenOnHost } from './host-relay.js'
 import type { DialTarget } from './network.js'
+import { asNewConnection } from './new-tls-socket.js'
 
 /** The address at which host programs reach a listener. */
 export interface ExposedListener extends SocketAddress {
@@ -65,7 +66,7 @@ export function connectionOptionsFor(target: Extract<DialTarget, object>, isSecu
     void dialHost(target.host, target.port).then(
       socket => {
         try {
-          done(null, isSecure ? connectSecurely({ ...(options as ConnectionOptions), socket }) : socket)
+          done(null, isSecure ? asNewConnection(connectSecurely({ ...(options as ConnectionOptions), socket })) : socket)
         } catch (error) {
           done(error as Error, socket.destroy()) // For example, the client certificate cannot be parsed.
         }

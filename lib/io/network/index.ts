@@ -42,5 +42,6 @@ export {
   setFirewall,
   socketError
 } from './network.js'
+export { asNewConnection } from './new-tls-socket.js'
 export { normalizeCertificateError, tlsOptionsFor } from './tls-trust.js'
 export { verifyPeerChain } from './verify-certificate-chain.js'

@@ -9,6 +9,7 @@ import { isIP } from 'node:net'
 import { unescape as percentDecoded } from 'node:querystring'
 import type { Duplex } from 'node:stream'
 import { connect as connectTls } from 'node:tls'
+import { asNewConnection } from '../../../io/network/index.js'
 import { type Env, hostOf, isLocalName, portOf, proxyFor } from './endpoints.js'
 
 export type Dial = (host: string, port: number, signal: AbortSignal) => Promise<Duplex>
@@ -153,7 +154,7 @@ export class RegistryTransport {
     const host = hostOf(url)
     const secure = this.#track(connectTls({ socket, host, rejectUnauthorized: !isInsecure, ...(isIP(host) === 0 && { servername: host }) }))
     await once(secure, 'secureConnect')
-    return secure
+    return asNewConnection(secure)
   }
 
   #track(socket: Duplex): Duplex {
