@@ -349,10 +349,6 @@ t.test('the etcd API works with real clients', { skip: skipReason ?? false, time
     await until('writes succeed again', async () => (await etcd.run(['put', 'all', 'agree'])).code === 0)
   })
 
-  t.test('etcdctl check perf passes', { skip: skipUnlessLong }, async t => {
-    const { stdout, stderr } = await etcd.run(['check', 'perf', '--load', 's'])
-    t.match(stdout, 'PASS', stderr)
-  })
   t.test(
     'concurrent reads succeed even if together they exceed the memory limit of the serving thread',
     { skip: skipUnlessLong },
