@@ -28,10 +28,10 @@ t.test(
     t.teardown(() => cluster.end())
     const file = `${folder}/partition-leader.yaml`
     const outcome = async () => {
-      const { result, checks } = JSON.parse(
+      const { result, errors, checks } = JSON.parse(
         (await runNode([command, 'chaos', 'run', file, '--data-dir', cluster.dataDir, '-o', 'json'], env)).stdout
       )
-      return [result, ...checks.filter(check => check.result === 'failed').map(({ name }) => name)]
+      return [result, ...errors, ...checks.filter(check => check.result === 'failed').map(({ name }) => name)]
     }
     t.strictSame(await outcome(), ['passed'])
     fs.writeFileSync(file, fs.readFileSync(file, 'utf8').replace('action: partition', 'action: cut'))

@@ -21,6 +21,11 @@ const scenarioByCause = {
 function chaosRun(args, input = '') {
   const { status, stdout } = spawnSync(process.execPath, [command, 'chaos', 'run', ...args, '-o', 'json'], { input, timeout: 400_000 })
   const report = JSON.parse(stdout)
+  if (status === 2)
+    console.error(
+      report.errors,
+      report.scenarios?.flatMap(({ report }) => report?.errors ?? [])
+    )
   const { causes } = report.diagnosis ?? report
   return { report, verdict: [status, ...causes.filter(cause => cause.isAvoidable).map(({ id }) => id)] }
 }
