@@ -1,4 +1,4 @@
-// The parts of `npm run test:long`. Their files start in this order.
+// The parts of `npm run test:long`. Their files start in this order, so the longest come first.
 //
 // A test file belongs to test:long if it imports `long.ts`, directly or through a helper. It runs in the first part that matches its path.
 // The last part matches everything, so no file can be left out.
@@ -24,19 +24,19 @@ export const parts: readonly Part[] = [
     isBackground: true
   },
   { name: 'install', files: /^(e2e\/package-install|containers\/image-store)/, isBackground: true },
+  { name: 'fault-effects', files: /^e2e\/fault-effects/ },
+  { name: 'scenarios', files: /^e2e\/standard-scenarios/ },
+  { name: 'databases', files: /^e2e\/database-examples/ },
   { name: 'planted', files: /^e2e\/planted/ },
   { name: 'explore-command', files: /^e2e\/explore-command/ },
   { name: 'explore', files: /^(e2e|docs)\/explore/ },
   { name: 'fault-table', files: /^e2e\/fault-table/ },
-  { name: 'fault-effects', files: /^e2e\/fault-effects/ },
   { name: 'chaos', files: /^(e2e\/(chaos|fault-impact)|docs\/chaos)/ },
   { name: 'faults', files: /^(faults\/|e2e\/(faults|api-faults|dns|pod-traffic|partition|link-fault-scope))/ },
   {
     name: 'containers',
     files: /^(containers\/|e2e\/(containers|real-pod|allowed-ports|linux-namespaces|user-images|cluster-run))/
   },
-  { name: 'databases', files: /^e2e\/database-examples/ },
-  { name: 'scenarios', files: /^e2e\/standard-scenarios/ },
   { name: 'machines', files: /^e2e\/(advertised|node-join|lab|upstream-components|ha-control-plane)/ },
   { name: 'real-nodes', files: /^e2e\/real-nodes/ },
   { name: 'store', files: /^(store\/|e2e\/(etcd|external-etcd|store|watch-failover))/ },
@@ -65,7 +65,7 @@ export const usesClusterHarness = (file: string): boolean => importsOf(file).has
 function importsOf(file: string): Set<string> {
   const reached = new Set([new URL(file, root).href])
   for (const url of reached)
-    for (const [, path] of readFileSync(new URL(url), 'utf8').matchAll(/^import .*['"](\.[^'"]+\.js)['"];?$/gm)) {
+    for (const [, path] of readFileSync(new URL(url), 'utf8').matchAll(/^import .*['"](\.[^'"]+\.js)['"]/gm)) {
       const { href } = new URL(path, url)
       if (href.startsWith(root.href)) reached.add(href)
     }
