@@ -39,6 +39,8 @@ const nonRetryableCodes = new Set([
  */
 const attemptTimeoutMs = 1_000
 const attemptTimeoutMsMax = 8_000
+/** A transaction that cannot be resent fails when its attempt times out, so it waits as long as a request in etcd does. */
+const onlyAttemptTimeoutMs = 7_000
 const retryDelayMs = 10
 const retryDelayMsMax = 200
 
@@ -211,9 +213,7 @@ export class StoreClient {
     for (let tries = 1; ; tries++) {
       const store = this.current
       if (this.restored !== undefined) return { outcome: { ok: false, error: this.restored }, uncertain }
-      // If the transaction cannot be resent and there is no other member, the single attempt gets all the remaining time.
-      const isOnlyAttempt = !repeatable && this.#stores.length === 1
-      const timeoutMs = isOnlyAttempt ? Math.max(1, deadlineMs - this.#ctx.nowMs) : this.#attemptTimeoutMs(tries, deadlineMs)
+      const timeoutMs = repeatable ? this.#attemptTimeoutMs(tries, deadlineMs) : this.#onlyAttemptTimeoutMs(deadlineMs)
       const outcome = yield* ask(store, timeoutMs, 'txn', encrypted)
       if (outcome.ok) {
         const { succeeded, revision, leader } = outcome.value
@@ -251,6 +251,12 @@ export class StoreClient {
     const rounds = Math.floor((tries - 1) / this.#stores.length)
     const timeoutMs = Math.min(attemptTimeoutMs * 2 ** rounds, attemptTimeoutMsMax)
     return Math.max(1, Math.min(timeoutMs, deadlineMs - this.#ctx.nowMs))
+  }
+
+  /** If there is no other member to switch to afterwards, the attempt gets all the remaining time. */
+  #onlyAttemptTimeoutMs(deadlineMs: number): number {
+    const remainingMs = Math.max(1, deadlineMs - this.#ctx.nowMs)
+    return this.#stores.length === 1 ? remainingMs : Math.min(onlyAttemptTimeoutMs, remainingMs)
   }
 
   /** Sleeps only after every member has been tried. Returns false if the deadline has passed. */

@@ -88,6 +88,18 @@ t.test('the store client switches to the leader, unless a recent request to it t
   t.strictSame(write(succeeded('c')), ['a', true, 'c'])
 })
 
+t.test('a write that cannot be resent waits for a stalled member as long as etcd would', async t => {
+  const waitMs = (members: string[], isRepeatable: boolean, deadlineMs = 60_000) => {
+    const client = new StoreClient(members as StoreRef[], { nowMs: 0, run: () => undefined })
+    return (client.txn({ compares: [], success: [], failure: [] }, deadlineMs, isRepeatable).next().value as { timeoutMs: number })
+      .timeoutMs
+  }
+  t.equal(waitMs(['a', 'b', 'c'], false), 7_000)
+  t.equal(waitMs(['a', 'b', 'c'], false, 2_000), 2_000, "the request's deadline comes first")
+  t.equal(waitMs(['a', 'b', 'c'], true), 1_000, 'another write goes to the next member sooner')
+  t.equal(waitMs(['a'], false), 60_000, 'a single member gets all the time')
+})
+
 t.test('a method and a path are parsed into a verb and a resource', async t => {
   const rows: readonly (readonly [method: string, url: string, expected: string])[] = [
     ['GET', '/api/v1/pods', 'list  v1 pods'],
