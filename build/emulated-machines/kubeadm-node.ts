@@ -42,6 +42,8 @@ disabled_plugins = ["io.containerd.internal.v1.opt"]
   cni = { bin_dir = "${cniFolder}", conf_dir = "/run/cni", conf_template = "/run/lab/cni.json" }
 `
 
+const evictionSignals = ['memory.available', 'nodefs.available', 'nodefs.inodesFree', 'imagefs.available', 'imagefs.inodesFree']
+
 /** Overrides for the cluster's kubelet configuration. They cover only what is different about a lab machine. */
 const kubeletConfig = {
   apiVersion: 'kubelet.config.k8s.io/v1beta1',
@@ -52,7 +54,8 @@ const kubeletConfig = {
   makeIPTablesUtilChains: false,
   resolvConf: '',
   // The kubelet must not evict pods or delete images just because the host's disk is nearly full.
-  evictionHard: { 'memory.available': '0%' },
+  // A signal that this file leaves out would keep its default threshold.
+  evictionHard: Object.fromEntries(evictionSignals.map(signal => [signal, '0%'])),
   imageGCHighThresholdPercent: 100
 }
 
