@@ -264,12 +264,14 @@ t.test('faults can target a leader, a zone or a random sample, and can all be he
   const cluster = await start(t, { stores: 3, schedulers: 2, nodes: 4, zones: ['a', 'b'] })
   const { chaos } = cluster
   const injectAndGetTargets = async (fault: Fault, ...targets: string[]) => (await chaos.inject({ ...fault, targets })).targets
+  const lastTermLedBy = (address: string) =>
+    Number([...readFileSync(`${cluster.dataDir}/logs/${address}.log`, 'utf8').matchAll(/became leader.*term\D+(\d+)/g)].at(-1)?.[1] ?? 0)
   for (const role of ['store', 'scheduler']) {
     const before = (await statusOf(cluster)).leaders[role]
+    const termBefore = lastTermLedBy(before)
     const [leader, ...others] = await injectAndGetTargets({ action: 'kill', stayDown: true }, `${role}:leader`)
     // On a busy machine, a new store can elect another leader between the two calls.
-    const hasWonElection = role === 'store' && readFileSync(`${cluster.dataDir}/logs/${leader}.log`, 'utf8').includes('became leader')
-    t.strictSame([hasWonElection || leader === before, others], [true, []], `${leader} was the leader`, { before })
+    t.strictSame([leader === before || lastTermLedBy(leader) > termBefore, others], [true, []], `${leader} was the leader`, { before })
     await (role === 'store' ? writeWork : schedulingWork)(cluster, nextWorkName())
     await chaos.resume(`${role}:leader`)
     await until(`the former ${role} leader runs again`, async () => (await actorOf(cluster, leader))?.state === 'running')
