@@ -268,6 +268,9 @@ export const unclassified = (message: string): StatusError =>
 
 export const serviceUnavailable = (message: string): StatusError => failure(503, 'ServiceUnavailable', message)
 
+export const serverStarting = (): StatusError =>
+  failure(503, 'ServiceUnavailable', 'the API server has not yet read the store: try again', { retryAfterSeconds: 1 })
+
 /** Returns the response to a DELETE that removed the object. */
 export function success(resource: GroupResource, name: string, uid?: string): Status {
   const details: StatusDetails = { ...detailsOf(resource, name), ...(uid === undefined ? {} : { uid }) }

@@ -16,7 +16,7 @@ import {
 } from '../../kinds/index.js'
 import { type Condition, formatTime } from '../../object/index.js'
 import type { LoopbackClient } from '../context/loopback.js'
-import { cachedEntry, entriesOf } from '../storage/cache-lookup.js'
+import { awaitFreshCache, cachedEntry, entriesOf } from '../storage/cache-lookup.js'
 import type { CacheEntry } from '../storage/watch-cache/entry.js'
 import { freshTimeoutMs } from '../storage/watch-cache/reflector.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'
@@ -56,7 +56,7 @@ export class CrdReconciler {
 
   *#runTask(name: string, uid: string, isDeleting: boolean): Flow<void> {
     try {
-      yield* ask(this.#reader.ctx.self, freshTimeoutMs, 'fresh')
+      yield* awaitFreshCache(this.#reader)
       if (isDeleting) yield* this.#finalize(name, uid)
       else yield* this.#reconcileNames(name)
     } finally {
@@ -71,7 +71,7 @@ export class CrdReconciler {
       const status = computeCrdStatus(this.#reader, definition)
       if (status === definition.status || (yield* this.#patchStatus(definition, { status })) < 300) return
       yield* sleep('real', Math.min(backoffMsMax, initialBackoffMs * 4 ** attempt))
-      yield* ask(this.#reader.ctx.self, freshTimeoutMs, 'fresh')
+      yield* awaitFreshCache(this.#reader)
     }
   }
 
@@ -95,7 +95,7 @@ export class CrdReconciler {
       if (attempt === 2) yield* this.#patchStatus(definition, { status: this.#statusWithCondition(definition, deletionInProgress) })
       for (const path of collectionPaths) yield* this.#send('DELETE', path)
       yield* sleep('real', Math.min(backoffMsMax, initialBackoffMs * 4 ** attempt))
-      yield* ask(this.#reader.ctx.self, freshTimeoutMs, 'fresh')
+      yield* awaitFreshCache(this.#reader)
     }
   }
 

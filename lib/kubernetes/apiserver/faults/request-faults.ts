@@ -12,7 +12,7 @@ import { denialOf } from '../authorization/authorizer.js'
 import type { ServerContext } from '../context/actor-protocol.js'
 import type { ApiFaults, ApiRule, RequestEffect, StaleEffect } from '../context/api-fault-rule.js'
 import type { Exchange, WrappingFilter } from '../filters/filter.js'
-import { buildResourceCall, type RoutingDependencies } from '../filters/routing.js'
+import { type RoutingDependencies, rerouteIfKindChanged } from '../filters/routing.js'
 import type { FlowControl } from '../flowcontrol/flow-control.js'
 import { TooManyRequests } from '../flowcontrol/too-many-requests.js'
 import { readNameFromBody } from '../request/name-from-body.js'
@@ -84,7 +84,7 @@ function* applyRules(matched: MatchedRequest, rules: readonly ApiRule[]): Flow<R
     matched.faults,
     rules.filter(({ changes }) => changes !== true)
   )
-  rerouteIfKindChanged(matched)
+  rerouteAfterWaiting(matched)
   if (rule !== undefined)
     return yield* injectFault(
       withRemainingRules(matched, rule, [
@@ -170,7 +170,7 @@ function* injectFault(matched: MatchedRequest, rule: ApiRule, existingResponse?:
     case 'wait':
       if (!(yield* holdRequest(matched, rule.id, effect.delayMs))) return errorResponse(matched, timeoutError())
       if (effect.at === 'after') return response
-      rerouteIfKindChanged(matched)
+      rerouteAfterWaiting(matched)
       return yield* serve()
     case 'stale': {
       const { call } = exchange
@@ -179,18 +179,6 @@ function* injectFault(matched: MatchedRequest, rule: ApiRule, existingResponse?:
       return yield* serve()
     }
   }
-}
-
-/**
- * A kind can be redefined while a request waits. The request's cacher then no longer receives updates, so the request
- * must be routed again.
- */
-function rerouteIfKindChanged({ deps, exchange }: MatchedRequest): void {
-  const before = exchange.call
-  if (before === undefined || deps.storage.catalogue.has(before.resource)) return
-  const call = buildResourceCall(deps, exchange.incoming, exchange.target)
-  if (call === undefined) throw errors.unknownPath()
-  exchange.call = { ...call, deadlineMs: before.deadlineMs }
 }
 
 /**
@@ -258,4 +246,8 @@ function errorResponse({ deps, exchange: { origin, target } }: MatchedRequest, e
   const isPlain = error instanceof TooManyRequests && origin.by === 'http'
   const form = isPlain ? 'forwarded' : undefined
   return { reply: isPlain ? error.reply : errorReply(deps.ctx, error), warnings: [], form, resourceRequest: target.resource }
+}
+
+function rerouteAfterWaiting({ deps, exchange }: MatchedRequest): void {
+  exchange.call &&= rerouteIfKindChanged(deps, exchange, exchange.call)
 }

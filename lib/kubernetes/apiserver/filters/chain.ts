@@ -27,7 +27,7 @@ const allOrigins = [...clientOrigins, 'loopback'] as const
  * its verb handler, which continues with 5. Decode, 6. Admit, 7. Validate and 8. Store.
  */
 export const filters = [
-  [readiness, ['http']],
+  [readiness, clientOrigins],
   [authentication, allOrigins], // 1. Authenticate.
   [authenticatedConnections, ['http']],
   [audit, clientOrigins],

@@ -17,7 +17,7 @@ import type { RoutedCall, SubresourceHandler } from '../subresources/handlers.js
 import { serveVerb } from '../verbs/serve-verb.js'
 import { findVirtualResource, serveVirtualResource } from '../virtual/virtual-resources.js'
 import { Exchange } from './filter.js'
-import { buildResourceCall, type RoutingDependencies } from './routing.js'
+import { buildResourceCall, type RoutingDependencies, rerouteIfKindChanged } from './routing.js'
 import { type StreamDependencies, stream } from './serve-long-running-requests.js'
 
 export interface DispatchDependencies extends RoutingDependencies, StreamDependencies {
@@ -47,7 +47,9 @@ function* serveUnary(deps: DispatchDependencies, exchange: Exchange, serve: Serv
       incoming = { ...incoming, body: loaded.protobuf.toJsonBytes(incoming.body), contentType: jsonType }
       call = buildResourceCall(deps, incoming, target)
     }
-    reply = yield* call === undefined ? serveUnstored(deps, exchange, incoming, serve, warnings) : serveResource(deps, call, incoming)
+    if (call === undefined) reply = yield* serveUnstored(deps, exchange, incoming, serve, warnings)
+    else if (incoming.method === 'GET' && call.resource.kind.schema !== undefined) reply = yield* readCustomResource(deps, exchange, call)
+    else reply = yield* serveResource(deps, call, incoming)
   } catch (error) {
     return { reply: errorReply(ctx, error), warnings: call?.warnings ?? warnings, form: undefined, resourceRequest }
   }
@@ -56,6 +58,19 @@ function* serveUnary(deps: DispatchDependencies, exchange: Exchange, serve: Serv
     reply = yield* joinChunks(reply)
   if (isForwarded) return { reply, warnings, form: 'forwarded', resourceRequest }
   return { reply, warnings: call?.warnings ?? warnings, form: call?.accepted.form, resourceRequest }
+}
+
+/** Reads again if the CRD has changed meanwhile, because the result may then lack the latest writes. */
+function* readCustomResource(deps: DispatchDependencies, exchange: Exchange, first: RoutedCall): Flow<HttpReply> {
+  for (let call = first; ; call = rerouteIfKindChanged(deps, exchange, call)) {
+    try {
+      const reply = yield* serveResource(deps, call, exchange.incoming)
+      if (deps.storage.catalogue.has(call.resource)) return reply
+    } catch (error) {
+      if (deps.storage.catalogue.has(call.resource)) throw error
+    }
+    if (deps.ctx.nowMs >= call.deadlineMs) throw errors.timeout('request did not complete within the allotted timeout')
+  }
 }
 
 /** Serves a request that is not for a stored resource, such as an aggregated API, a path like /version, or a review. */

@@ -1,15 +1,19 @@
-// The filter that holds an HTTP request until the server has loaded what it needs to respond. In-process components
-// need not wait, because their default roles apply immediately and they use JSON.
+// The filter that holds a request until the server has loaded what it needs to respond.
+//
+// A starting server replays recent revisions. Until it has caught up, its kinds, roles and admission rules are old ones.
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { Gates } from '../../feature-gates/index.js'
+import { kabukiGroup } from '../../names/index.js'
+import { errors } from '../../object/index.js'
 import { mastersGroup } from '../authentication/user.js'
 import type { ServerContext } from '../context/actor-protocol.js'
 import { mentionsProtobuf } from '../request/content-negotiation.js'
+import type { IncomingRequest } from '../request/incoming-request.js'
 import { loadProtobuf, type ProtobufCodec } from '../request/protobuf/codec.js'
 import { type CacheReflector, freshTimeoutMs } from '../storage/watch-cache/reflector.js'
-import type { Filter } from './filter.js'
+import type { Exchange, Filter } from './filter.js'
 
 /** State that becomes available only after the server has started listening. */
 export interface StartupState {
@@ -23,28 +27,39 @@ const rolesPath = '/apis/rbac.authorization.k8s.io/'
 const pollIntervalMs = 10
 const pollsMax = 300
 
-export function readiness({
-  ctx,
-  gates,
-  reflector,
-  loaded
-}: {
-  ctx: ServerContext
-  gates: Gates
-  reflector: CacheReflector
-  loaded: StartupState
-}): Filter {
-  function* wait({ path, client, headers }: HttpRequest): Flow<void> {
-    const needsRoles = /^\/apis?\//.test(path) && client?.organizations.includes(mastersGroup) !== true
-    if (!reflector.ready && needsRoles) yield* ask(ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
+/** Health checks need no cache. Nor does an administrator who uses kabuki's own kinds, for example to heal the store. */
+function needsCache(url: string, origin: Exchange['origin']): boolean {
+  const isAdministrator = origin.by === 'http' && origin.request.client?.organizations.includes(mastersGroup) === true
+  return /^\/(api\/|apis|openapi)/.test(url) && !(isAdministrator && url.startsWith(`/apis/${kabukiGroup}/`))
+}
+
+interface ReadinessDependencies {
+  readonly ctx: ServerContext
+  readonly gates: Gates
+  readonly reflector: CacheReflector
+  readonly loaded: StartupState
+}
+
+export function readiness({ ctx, gates, reflector, loaded }: ReadinessDependencies): Filter {
+  function* awaitCache(): Flow<void> {
+    const reached = yield* ask(ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
+    if (!reached.ok) throw reached.error.code === 'restored' ? errors.serviceUnavailable(reached.error.detail) : errors.serverStarting()
+  }
+  /** In-process components need not wait for this, because their default roles apply immediately and they use JSON. */
+  function* awaitRolesAndCodec({ path, headers }: HttpRequest): Flow<void> {
     // Only requests for RBAC resources wait until the default roles of a new cluster are written.
     for (let tries = 0; !loaded.hasRoles && tries < pollsMax && path.startsWith(rolesPath); tries++) yield* sleep('real', pollIntervalMs)
     if (mentionsProtobuf(headers)) loaded.protobuf ??= yield* loadProtobuf(ctx, gates)
   }
+  function* wait({ origin, incoming }: Exchange): Flow<void> {
+    if (origin.by === 'http') yield* awaitRolesAndCodec(origin.request)
+    if (!reflector.ready && needsCache(incoming.url, origin)) yield* awaitCache()
+  }
+  const canServeHttp = ({ headers }: IncomingRequest): boolean =>
+    loaded.hasRoles && (loaded.protobuf !== undefined || !mentionsProtobuf(headers))
   return {
-    before({ origin, incoming }) {
-      const isReady = reflector.ready && loaded.hasRoles && (loaded.protobuf !== undefined || !mentionsProtobuf(incoming.headers))
-      if (!isReady && origin.by === 'http') return wait(origin.request)
+    before(exchange) {
+      if (!reflector.ready || (exchange.origin.by === 'http' && !canServeHttp(exchange.incoming))) return wait(exchange)
     }
   }
 }

@@ -117,6 +117,17 @@ export function buildResourceCall(
   }
 }
 
+/**
+ * A kind can be redefined while a request waits. The request's cacher then no longer receives updates, so the request
+ * must be routed again.
+ */
+export function rerouteIfKindChanged(deps: RoutingDependencies, { incoming, target }: Exchange, before: RoutedCall): RoutedCall {
+  if (deps.storage.catalogue.has(before.resource)) return before
+  const call = buildResourceCall(deps, incoming, target)
+  if (call === undefined) throw errors.unknownPath()
+  return { ...call, deadlineMs: before.deadlineMs }
+}
+
 /** Resolves the requested resource. Throws 404 if it does not exist, and 405 if it does not support the verb. */
 function resolveResource(catalogue: Catalogue, target: ResourceRequest): Pick<RoutedCall, 'resource' | 'handler'> {
   const resource = catalogue.get(target.group, target.version, target.resource)

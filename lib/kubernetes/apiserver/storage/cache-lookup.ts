@@ -1,6 +1,6 @@
 // Looks up objects in the watch cache.
 
-import { ask, type Flow } from '../../../runtime/actor/index.js'
+import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
 import type { Kind } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
@@ -50,4 +50,11 @@ export function findDefaultName(reader: CacheReader, kind: Kind, annotations: re
   const nameOf = ({ metadata }: ApiObject): string => metadata.name ?? ''
   const [first] = marked.sort((a, b) => (timeOf(a) === timeOf(b) ? (nameOf(a) < nameOf(b) ? -1 : 1) : timeOf(a) > timeOf(b) ? -1 : 1))
   return first?.metadata.name
+}
+
+const freshRetryMs = 1_000
+
+/** Waits for as long as it takes. A task that deletes what an old state shows could delete something newer. */
+export function* awaitFreshCache({ ctx }: Pick<CacheReader, 'ctx'>): Flow<void> {
+  while (!(yield* ask(ctx.self, freshTimeoutMs, 'fresh')).ok) yield* sleep('real', freshRetryMs)
 }

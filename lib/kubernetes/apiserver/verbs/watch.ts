@@ -120,7 +120,10 @@ function* awaitPosition(registry: Registry, revision: number, deadlineMs: number
   return true
 }
 
-/** Sends an ADDED event for each selected object. Returns the revision of that state, or undefined if the client has disconnected. */
+/**
+ * Sends an ADDED event for each selected object. Returns the revision of that state, or undefined if the client has
+ * disconnected or the resource has been redefined.
+ */
 function* sendInitialEvents(
   registry: Registry,
   openWatch: OpenWatch,
@@ -130,6 +133,7 @@ function* sendInitialEvents(
   const { call, serializer } = openWatch
   yield* convertCachedEntries(registry, call.resource, call.cacher, selection.prefix)
   yield* preloadSelectorValues(call.cacher, selection, serializer)
+  if (!registry.catalogue.has(call.resource)) return undefined
   const { revision } = registry.cache
   const nowMs = registry.ctx.clusterMs
   const entries: CacheEntry[] = []
