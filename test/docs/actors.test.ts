@@ -68,7 +68,7 @@ t.test('the commands in write-actors.md work with the packed tarball', long, asy
     )
   }
 
-  t.strictSame(await shell('npx tsc --strict --noEmit --module nodenext *.ts'), { fails: false, output: '' })
+  t.strictSame(await shell('node_modules/.bin/tsc --strict --noEmit --module nodenext *.ts'), { fails: false, output: '' })
 })
 
 async function checkPlayground(t: Test, command: string, options: object): Promise<void> {

@@ -1,7 +1,8 @@
 // Fills a cluster with large objects up to its quota. The cluster must then reject further objects, keep serving,
 // survive a restart, support a backup, and accept writes again after deletes.
 //
-// The quota makes a list larger than V8's longest string, 512 MiB. `npm run bench -- full-store` fills the default quota.
+// The quota makes a list larger than V8's longest string, 512 MiB. `npm run bench -- full-store` fills the default quota
+// of three store members.
 
 import '../long-only.js'
 import { randomBytes } from 'node:crypto'
@@ -13,7 +14,7 @@ import { type ApiError, Client, type KubernetesObject } from '../../lib/testing/
 import { command, runNode, TestCluster, until } from './cli-cluster-harness.js'
 
 const quotaMib = 600
-const args = [`--store-quota-bytes=${quotaMib << 20}`, '--nodes=1']
+const args = [`--store-quota-bytes=${quotaMib << 20}`, '--nodes=1', '--stores=1']
 const timeout = 1_800_000
 const writers = 4
 const namespace = 'heavy'

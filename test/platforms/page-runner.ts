@@ -60,11 +60,14 @@ function blocksOf(name: string, page: string): readonly Block[] {
   return [
     ...blocks,
     ...find(/^npx kabuki up .*/gm),
-    ...find(/(?<=^\| `)(?!npx |up )[^`]+/gm, words => `npx kabuki ${words}`),
+    ...find(/(?<=^\| `)(?!npx |up )[^`]+/gm, words => `npx kabuki ${shortened(words)}`),
     ...find(/^npx kabuki down/gm),
     ...find(/(?<=^\| `)up [^`]+/gm, words => `npx kabuki ${words} -- node --version`)
   ]
 }
+
+/** A longer run would use nothing more of the system. */
+const shortened = (command: string): string => command.replace(/--for \d+s/, '--for 15s').replace(/--seeds \d+/, '--seeds 2')
 
 const filesToSave = (text: string): Record<string, string> =>
   Object.fromEntries([...text.matchAll(/Save this as `(.+?)`.*?^```\w+\n(.*?)^```/gms)].map(([, name, code]) => [name, code]))

@@ -40,5 +40,6 @@ Commit ${git('rev-parse', '--short', 'HEAD')}, source ${source}, Node ${process.
 ${formatTable(releaseJobs, attempts)}
 
 ${verdicts[result]}
-Not run here: \`npm test\` on a real Windows PC and on a Mac.`)
+Not run here: \`npm test\` on a real Windows PC and on a Mac. Only that covers
+what Wine cannot do: access lists, junctions, UDP and batch file arguments.`)
 process.exitCode = result === 'passed' ? 0 : 1
