@@ -55,6 +55,7 @@ const precompiledUpPlugin: Plugin = {
   name: 'up',
   setup({ onLoad, onResolve }) {
     onLoad({ filter: pathPattern('/bin/commands/up/up[.]ts') }, () => ({ contents: `export const { up } = require('./${upFile}')` }))
+    onLoad({ filter: pathPattern('/bin/only-up[.]ts') }, () => ({ contents: `export const { runUp } = require('./${upFile}')` }))
     onResolve({ filter: new RegExp(`^\\./${upFile}$`) }, ({ path }) => ({ path, external: true }))
   }
 }
@@ -132,7 +133,7 @@ interface Program {
 
 const precompiledPrograms: readonly Program[] = [
   ...Object.entries(threadBundles).map(([name, actors]) => ({ name, file: `thread-${name}.cjs`, contents: threadEntrySource(actors) })),
-  { name: 'up', file: upFile, contents: "export { up } from './bin/commands/up/up.js'" },
+  { name: 'up', file: upFile, contents: "export { up } from './bin/commands/up/up.js'\nexport { runUp } from './bin/only-up.js'" },
   // The envtest programs are precompiled because tests start them many times.
   ...['etcd', 'apiserver'].map(name => ({
     name: `envtest-${name}`,
