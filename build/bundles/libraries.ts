@@ -31,7 +31,9 @@ const libraries = [...modules, ...commonJs]
 
 /** Node modules to load lazily. Each takes a few milliseconds, and most threads do not need them before the cluster is ready. */
 const lazyNodeModules: ReadonlySet<string> = new Set(
-  ['crypto', 'dgram', 'http', 'http2', 'https', 'tls', 'v8', 'zlib'].map(name => `node:${name}`)
+  ['child_process', 'crypto', 'dgram', 'http', 'http2', 'https', 'inspector', 'net', 'readline', 'tls', 'v8', 'zlib'].map(
+    name => `node:${name}`
+  )
 )
 
 /**
