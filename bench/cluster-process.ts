@@ -13,7 +13,7 @@ import { processCpuMs } from './process-usage.js'
 
 export const kabukiCommand = fileURLToPath(new URL('../bundle/launcher.js', import.meta.url))
 export const commandOfCheckout = (checkout: string): string => path.resolve(checkout, 'dist/bundle/kabuki.js')
-const warmUpMs = 3_000
+export const warmUpMs = 3_000
 const portFirst = 21_000
 const portSpan = 8_000
 const stopTimeoutMs = 10_000

@@ -11,6 +11,7 @@ import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { ensurePki, freePort } from '../lib/cluster/index.js'
+import { warmUpMs } from './cluster-process.js'
 import { median } from './measurement-rounds.js'
 import { residentBytes } from './process-usage.js'
 import type { Measurement, Scenario } from './scenario.js'
@@ -40,6 +41,9 @@ export const envtest: Scenario = {
 }
 
 async function measure(assets: string): Promise<readonly Measurement[]> {
+  const first = await Environment.start(assets)
+  await sleep(warmUpMs) // kabuki writes its code caches meanwhile.
+  await first.stop()
   const sequential: Environment[] = []
   for (let round = 0; round < rounds; round++) {
     const environment = await Environment.start(assets)
@@ -64,7 +68,7 @@ class Environment {
   stopMs = 0
   bytes = 0
   readonly #directory = mkdtempSync(path.join(tmpdir(), 'kabuki-bench-'))
-  readonly #children: ChildProcess[] = []
+  readonly #children: { readonly child: ChildProcess; readonly ended: Promise<unknown> }[] = []
 
   static async start(assets: string): Promise<Environment> {
     const environment = new Environment()
@@ -113,13 +117,12 @@ class Environment {
     ])
     await waitUntilHealthy(done => https.get({ port, path: '/readyz', rejectUnauthorized: false, agent: false }, done))
     this.readyMs = performance.now() - startedMs
-    this.bytes = this.#children.reduce((sum, { pid }) => sum + residentBytes(pid as number), 0)
+    this.bytes = this.#children.reduce((sum, { child }) => sum + residentBytes(child.pid as number), 0)
   }
 
   async stop(): Promise<void> {
     const startedMs = performance.now()
-    for (const child of this.#children.reverse()) {
-      const ended = new Promise(resolve => child.once('exit', resolve))
+    for (const { child, ended } of this.#children.reverse()) {
       child.kill('SIGTERM')
       await ended
     }
@@ -128,13 +131,15 @@ class Environment {
   }
 
   #spawn(program: string, args: readonly string[]): void {
-    this.#children.push(spawn(program, args, { stdio: 'ignore' }))
+    const child = spawn(program, args, { stdio: 'ignore' })
+    this.#children.push({ child, ended: new Promise(resolve => child.once('exit', resolve)) })
   }
 }
 
-let portLast = portFirst
-async function nextFreePort(): Promise<number> {
-  portLast = await freePort('127.0.0.1', portLast + 1)
+let portLast = Promise.resolve(portFirst)
+/** Each search begins after the previous one, so that concurrent environments get different ports. */
+function nextFreePort(): Promise<number> {
+  portLast = portLast.then(port => freePort('127.0.0.1', port + 1))
   return portLast
 }
 

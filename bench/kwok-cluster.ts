@@ -13,6 +13,8 @@ import { hasUpstream, isInstalled, UpstreamControlPlane, upstreamScheduler } fro
 const stagesFolder = 'sigs.k8s.io/kwok@v0.8.0/kustomize/stage'
 const stages = ['node/fast/node-initialize', 'node/heartbeat-with-lease/node-heartbeat-with-lease', 'pod/fast/pod-ready']
 const kwokOptions = ['--manage-all-nodes', '--node-lease-duration-seconds=40', '--cidr=10.128.0.0/14']
+/** Under full load, kwok's nodes miss the default grace period. Their pods are then marked as not ready, and stay so. */
+const controllerOptions = ['--node-monitor-grace-period=1h']
 const inFlight = 32
 const timeoutMs = 300_000
 const pollMs = 1_000
@@ -27,7 +29,7 @@ export const hasKwok = (): boolean =>
 
 /** Runs `use` once all nodes accept pods, and stops the cluster even if `use` throws. Check `hasKwok` first. */
 export async function withKwok<R>(nodeCount: number, use: (cluster: UpstreamControlPlane) => Promise<R>): Promise<R> {
-  const cluster = (await UpstreamControlPlane.start({ hasControllers: true })) as UpstreamControlPlane
+  const cluster = (await UpstreamControlPlane.start({ hasControllers: true, controllerOptions })) as UpstreamControlPlane
   const load = new HttpLoad(credentialsOf(cluster.kubeconfig), 1)
   try {
     cluster.startScheduler()

@@ -2,7 +2,7 @@
 // cluster whose controllers have not run yet.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type ClusterProcess, withCluster } from './cluster-process.js'
+import { type ClusterProcess, warmUpMs, withCluster } from './cluster-process.js'
 import { credentialsOf, HttpLoad } from './http-load.js'
 import { median } from './measurement-rounds.js'
 import type { Scenario } from './scenario.js'
@@ -17,6 +17,7 @@ export const rollout: Scenario = {
   description: `a deployment of ${replicas} by API, cold controllers, until every replica is available; median of ${rounds} clusters`,
   targets: [{ measurement: 'create to rolled out', at: 'most', value: 1000 }],
   async run() {
+    await withCluster(['--ephemeral'], cluster => measureRolloutMs(cluster).then(() => sleep(warmUpMs))) // This writes the code caches.
     const tookMs: number[] = []
     for (let round = 0; round < rounds; round++) tookMs.push(await withCluster(['--ephemeral'], measureRolloutMs))
     return [{ name: 'create to rolled out', unit: 'ms', value: median(tookMs), also: { leastMs: Math.min(...tookMs) } }]

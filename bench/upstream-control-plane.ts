@@ -56,7 +56,11 @@ export class UpstreamControlPlane {
   }
 
   /** Returns undefined if the binaries are not on the PATH. If `etcdServers` is set, no etcd is started. */
-  static async start({ hasControllers = false, etcdServers = '' } = {}): Promise<UpstreamControlPlane | undefined> {
+  static async start({
+    hasControllers = false,
+    controllerOptions = [] as string[],
+    etcdServers = ''
+  } = {}): Promise<UpstreamControlPlane | undefined> {
     if (!hasUpstream()) return undefined
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-upstream-'))
     const ports: number[] = []
@@ -78,7 +82,7 @@ export class UpstreamControlPlane {
     try {
       await upstream.#waitUntilReady()
       upstream.readyMs = performance.now() - startedMs
-      if (hasControllers) upstream.#startControllers()
+      if (hasControllers) upstream.#startControllers(controllerOptions)
       return upstream
     } catch (error) {
       await upstream.stop()
@@ -119,9 +123,9 @@ export class UpstreamControlPlane {
     fs.rmSync(this.#directory, { recursive: true, force: true })
   }
 
-  #startControllers(): void {
+  #startControllers(extraOptions: readonly string[]): void {
     const options = [...clientOptions(this.kubeconfig), `--flex-volume-plugin-dir=${path.join(this.#directory, 'volume-plugins')}`]
-    this.#children.push(spawn('kube-controller-manager', options, { stdio: 'ignore' }))
+    this.#children.push(spawn('kube-controller-manager', [...options, ...extraOptions], { stdio: 'ignore' }))
   }
 
   async #waitUntilReady(): Promise<void> {
