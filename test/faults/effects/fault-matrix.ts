@@ -56,19 +56,22 @@ const allCells: readonly MatrixCell[] = (Object.keys(targets) as TargetKind[]).f
 
 export async function runFaultMatrix(t: Test, runtime: string, start: () => Promise<Backend>, selected = /^/): Promise<void> {
   let testbed: Testbed | undefined
+  let isUntouched = false // A fault may have ended the victim, and the next one would be rejected for that reason.
   const prepareTestbed = async ({ target }: MatrixCell): Promise<Testbed> => {
     if (testbed === undefined) {
       testbed = new Testbed(await start())
       await testbed.deploy()
     }
     await testbed.prepare(target.startsWith('hostNetwork'))
+    isUntouched = true
     return testbed
   }
   t.teardown(() => testbed?.backend.stop())
   for (const cell of allCells) {
     const title = `${runtime}: ${cell.name} on ${cell.target}`
     if (!selected.test(title) || !new RegExp(process.env.ONLY ?? '').test(title)) continue
-    const outcome = await runCell(cell, prepareTestbed, testbed).catch((error: Error) => error)
+    const outcome = await runCell(cell, prepareTestbed, isUntouched ? testbed : undefined).catch((error: Error) => error)
+    if (outcome !== 'rejected') isUntouched = false
     if (outcome instanceof Error) t.fail(`${title}: ${outcome.message}`, { diagnostic: false })
     else {
       if (process.env.KABUKI_RECORD === '1') record(runtime, cell.name, cell.target, outcome)
