@@ -120,7 +120,7 @@ function bundleCommand(outdir: string): Promise<Metafile> {
 /** These scripts share no chunks, so that they start quickly. */
 async function bundleSmallScripts(outdir: string): Promise<Metafile> {
   const entryPoints = { launcher: 'bin/launcher.ts', 'program-relay': 'lib/testing/run/network/relay-process.ts' }
-  return (await build({ ...common, entryPoints, outdir, format: 'esm' })).metafile
+  return (await build({ ...common, entryPoints, outdir, format: 'esm', banner: { js: requireBanner } })).metafile
 }
 
 interface Program {
