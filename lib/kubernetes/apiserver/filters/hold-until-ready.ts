@@ -12,6 +12,7 @@ import type { ServerContext } from '../context/actor-protocol.js'
 import { mentionsProtobuf } from '../request/content-negotiation.js'
 import type { IncomingRequest } from '../request/incoming-request.js'
 import { loadProtobuf, type ProtobufCodec } from '../request/protobuf/codec.js'
+import { parseTarget } from '../request/request-info.js'
 import { type CacheReflector, freshTimeoutMs } from '../storage/watch-cache/reflector.js'
 import type { Exchange, Filter } from './filter.js'
 
@@ -28,9 +29,11 @@ const pollIntervalMs = 10
 const pollsMax = 300
 
 /** Health checks need no cache. Nor does an administrator who uses kabuki's own kinds, for example to heal the store. */
-function needsCache(url: string, origin: Exchange['origin']): boolean {
+function needsCache({ method, url }: IncomingRequest, origin: Exchange['origin']): boolean {
+  const { path, resource } = parseTarget(method, url)
   const isAdministrator = origin.by === 'http' && origin.request.client?.organizations.includes(mastersGroup) === true
-  return /^\/(api\/|apis|openapi)/.test(url) && !(isAdministrator && url.startsWith(`/apis/${kabukiGroup}/`))
+  if (isAdministrator && path.startsWith(`/apis/${kabukiGroup}/`)) return false
+  return resource !== undefined || /^\/(api\/|apis|openapi)/.test(path)
 }
 
 interface ReadinessDependencies {
@@ -53,7 +56,7 @@ export function readiness({ ctx, gates, reflector, loaded }: ReadinessDependenci
   }
   function* wait({ origin, incoming }: Exchange): Flow<void> {
     if (origin.by === 'http') yield* awaitRolesAndCodec(origin.request)
-    if (!reflector.ready && needsCache(incoming.url, origin)) yield* awaitCache()
+    if (!reflector.ready && needsCache(incoming, origin)) yield* awaitCache()
   }
   const canServeHttp = ({ headers }: IncomingRequest): boolean =>
     loaded.hasRoles && (loaded.protobuf !== undefined || !mentionsProtobuf(headers))

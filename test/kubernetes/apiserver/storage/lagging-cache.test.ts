@@ -1,6 +1,5 @@
 // Tests an API server whose watch cache is behind the store. After a restart, it first replays the recent revisions.
 
-import { setTimeout as wait } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { sleep } from '../../../../lib/runtime/actor/index.js'
 import { TestCluster } from '../fixture-cluster.js'
@@ -60,6 +59,20 @@ t.test('a read includes the objects that were written after its kind was redefin
   t.strictSame(watch.types, [], 'the watch ends without a bookmark that would skip the object')
 })
 
+t.test('a collection delete includes the objects that were written after its kind was redefined', async t => {
+  const cluster = await startWithCrd(t)
+  const second = startSecond(cluster, false)
+  await second.ready()
+  second.isHeld = true
+  await cluster.patch(crdPath, 'merge-patch+json', { spec: { names: { shortNames: ['w'] } } })
+  await cluster.post(widgets, widget({ name: 'a' }))
+  const deleted = second.request('DELETE', widgets)
+  await cluster.settle()
+  second.isHeld = false
+  t.equal((await deleted).status, 200)
+  t.equal((await cluster.get(`${widgets}/a`)).status, 404)
+})
+
 t.test('a starting server knows the current kinds and policies before it responds', async t => {
   const cluster = await startWithCrd(t)
   const metadata = { name: 'none' }
@@ -72,13 +85,13 @@ t.test('a starting server knows the current kinds and policies before it respond
   })
   const second = startSecond(cluster, true)
   const responses = [second.request('GET', '/apis'), second.request('GET', '/apis/example.com/v1')]
-  const created = second.request('POST', '/api/v1/nodes', { metadata })
+  const created = ['/api', '/%61pi'].map(root => second.request('POST', `${root}/v1/nodes`, { metadata }))
   t.equal((await second.request('GET', '/version')).status, 200)
   await cluster.settle()
   second.isHeld = false
   t.match(JSON.stringify((await responses[0]).body), 'example.com')
   t.equal((await responses[1]).status, 200)
-  t.match((await created).body.message, 'denied')
+  for (const response of created) t.match((await response).body.message, 'denied')
 })
 
 t.test('a server that cannot catch up responds with 503, and does not finish the deletion of an earlier CRD', async t => {
@@ -93,7 +106,9 @@ t.test('a server that cannot catch up responds with 503, and does not finish the
   await cluster.until('the CRD is created again', async () => (await cluster.post(crds, crd)).status === 201)
   await cluster.post(widgets, widget({ name: 'a' }))
   const second = startSecond(cluster, true)
-  const [discovery] = await Promise.all([second.request('GET', '/apis'), wait(3_500)])
+  // The server's own tasks have the same timeout as a request, so theirs has expired when the second request fails.
+  await second.request('GET', '/apis')
+  const discovery = await second.request('GET', '/apis')
   t.match(discovery, { status: 503, body: { details: { retryAfterSeconds: 1 } } })
   second.isHeld = false
   await second.ready()
