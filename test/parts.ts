@@ -8,9 +8,7 @@ import { readFileSync } from 'node:fs'
 interface Part {
   readonly name: string
   readonly files: RegExp
-  /** Its files fill the machine, so nothing runs beside them. */
-  readonly runsAlone?: true
-  /** Its files use no real time, so they run at a low priority beside the others. */
+  /** Its files use no real time and set no timeouts, so they run at a low priority beside the others. */
   readonly isBackground?: true
 }
 
@@ -19,8 +17,7 @@ export const parts: readonly Part[] = [
   { name: 'mutation', files: /^mutation\//, isBackground: true },
   {
     name: 'simulations',
-    files:
-      /^(chaos\/|checkers\/|faults\/(?!stacking)|kubernetes\/controllers|dashboard\/playground\/election|user-actors\/(benchmark|guided))/,
+    files: /^(chaos\/|checkers\/|faults\/(?!stacking)|kubernetes\/controllers|dashboard\/playground\/election|user-actors\/benchmark)/,
     isBackground: true
   },
   { name: 'install', files: /^(e2e\/package-install|containers\/image-store)/, isBackground: true },

@@ -20,7 +20,7 @@ const commands = new Set(
 const branchScript = 'dist/build/branch.js'
 const { version } = JSON.parse(read('package.json'))
 
-t.test('the documented commands install kabuki with npm 10 and 12', { skip: skipUnlessLong, timeout: 3_000_000 }, async t => {
+t.test('the documented commands install kabuki with npm 10 and 12', { skip: skipUnlessLong }, async t => {
   const folder = mkdtempSync(join(tmpdir(), 'kabuki-install-'))
   t.teardown(() => rmSync(folder, { recursive: true, force: true }))
   const PATH = [join(folder, 'npm/node_modules/.bin'), dirname(await installNodeJsRelease('24')), process.env.PATH].join(delimiter)

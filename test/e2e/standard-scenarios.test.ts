@@ -19,7 +19,7 @@ const scenarioByCause = {
 }
 
 function chaosRun(args, input = '') {
-  const { status, stdout } = spawnSync(process.execPath, [command, 'chaos', 'run', ...args, '-o', 'json'], { input, timeout: 400_000 })
+  const { status, stdout } = spawnSync(process.execPath, [command, 'chaos', 'run', ...args, '-o', 'json'], { input, timeout: 1_200_000 })
   const report = JSON.parse(stdout)
   if (status === 2)
     console.error(

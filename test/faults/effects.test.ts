@@ -14,7 +14,7 @@ t.test('the table of expected effects covers every fault in the catalogue', asyn
   )
 })
 
-t.test('each fault shows its effect, is rejected, or warns', { timeout: 600_000 }, t =>
+t.test('each fault shows its effect, is rejected, or warns', t =>
   runFaultMatrix(t, 'simulator', async () => simulatorBackend(), isLong ? /^/ : /(down|pause|partition|slow) on (node|pod)$/)
 )
 

@@ -83,4 +83,4 @@ t.test('every fault has a row for each kind of target that it takes', async t =>
     )
 })
 
-t.test('every fault in the table takes effect and can be healed', { timeout: 600_000 }, t => runTable(t, simulatedSubject()))
+t.test('every fault in the table takes effect and can be healed', t => runTable(t, simulatedSubject()))

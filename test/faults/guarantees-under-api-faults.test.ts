@@ -72,7 +72,7 @@ function actorsWithRules(seed: number, hits: number[]): ClusterActors {
   }
 }
 
-t.test('the API keeps its guarantees under every kind of API fault rule', { skip, timeout: 600_000 }, async t => {
+t.test('the API keeps its guarantees under every kind of API fault rule', { skip }, async t => {
   const hits = effects.map(() => 0)
   for (let seed = 1; seed <= seeds; seed++) {
     // Even seeds also inject the workload's usual faults. Odd seeds only kill apiservers, which must not lose the rules.

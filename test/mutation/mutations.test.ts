@@ -76,7 +76,7 @@ t.test('every mutation has a unique name, a link to the bug it imitates and enou
   }
 })
 
-t.test('the checkers detect every selected mutation and pass the unmodified code', { timeout: 3_000_000 }, async t => {
+t.test('the checkers detect every selected mutation and pass the unmodified code', async t => {
   const directory = t.testdir()
   // Runs of the unmodified code share this pool, because their runners load mostly the same modules.
   const pool = new SeedPool({ threads: isLong ? concurrency : 1 })

@@ -6,13 +6,13 @@ import { missingClient } from '../../build/kubectl-helm-binaries.js'
 import { kubernetesVersions } from '../../lib/kubernetes/feature-gates/index.js'
 import { hasLongTests, partOf, parts, usesClusterHarness } from '../parts.js'
 import { findTestFiles } from '../test-files.js'
-import { type Job, jobTimeoutMs } from './run-jobs.js'
+import { type Job, timeoutMsOf } from './run-jobs.js'
 
 const node = process.execPath
 const tools = join(process.env.KABUKI_TEST_TOOLS ?? '/opt/kabuki-test-tools', 'bin')
 const longFiles = findTestFiles([''], ['suites/']).filter(hasLongTests)
 const noKubectl = missingClient('kubectl')
-const longVariables = { KABUKI_LONG: '1', TAP_TIMEOUT: String(jobTimeoutMs / 1000), PATH: tools + delimiter + process.env.PATH }
+const longVariables = { KABUKI_LONG: '1', PATH: tools + delimiter + process.env.PATH }
 
 export const longJobs: readonly Job[] = parts.flatMap(part =>
   longFiles
@@ -21,9 +21,8 @@ export const longJobs: readonly Job[] = parts.flatMap(part =>
       part: part.name,
       name: file.replace('.test.js', ''),
       command: [node, '.ci/report.mjs', `dist/test/${file}`],
-      variables: longVariables,
+      variables: { ...longVariables, TAP_TIMEOUT: String(timeoutMsOf(part) / 1000) },
       missing: usesClusterHarness(file) && noKubectl,
-      runsAlone: part.runsAlone,
       isBackground: part.isBackground
     }))
 )

@@ -23,7 +23,9 @@ export interface Job extends NamedJob {
   readonly isBackground?: boolean
 }
 
-export const jobTimeoutMs = 3_600_000
+const hourMs = 3_600_000
+/** A background job may get almost no processor time for as long as the others run. */
+export const timeoutMsOf = ({ isBackground }: Pick<Job, 'isBackground'>): number => (isBackground ? 3 : 1) * hourMs
 /** Each running job gets one of nine port ranges (e2e/cli-cluster-harness.ts). The last two are for background jobs. */
 const slots = Array.from({ length: Math.min(7, 3 * availableParallelism()) }, (_, slot) => slot)
 const backgroundSlots = [7, 8]
@@ -93,9 +95,9 @@ async function runJob(job: Job, slot: number, logFolder: string): Promise<Attemp
   const stop = (): void => endGroup('SIGTERM')
   process.once('exit', stop)
   const timer = setTimeout(() => {
-    fs.writeSync(output, `The job was killed after ${jobTimeoutMs / 60_000} minutes.\n`)
+    fs.writeSync(output, `The job was killed after ${timeoutMsOf(job) / 60_000} minutes.\n`)
     endGroup('SIGKILL')
-  }, jobTimeoutMs)
+  }, timeoutMsOf(job))
   const [code] = await once(child, 'exit')
   clearTimeout(timer)
   process.off('exit', stop)

@@ -59,7 +59,7 @@ function assertBatchPassed(t: Test, { lot: batch, results, crashed, rare }: Batc
   t.strictSame(rare.map(formatRareEvent), [])
 }
 
-t.test('no seed violates a guarantee, runs are deterministic, and the seeds cover the intended events', { timeout: 1_800_000 }, async t => {
+t.test('no seed violates a guarantee, runs are deterministic, and the seeds cover the intended events', async t => {
   const {
     lots: batches,
     processorMs,

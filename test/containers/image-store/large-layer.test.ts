@@ -14,13 +14,11 @@ const run = promisify(execFile)
 const fixture = fileURLToPath(new URL('fixture-pull.js', import.meta.url))
 const reporter = 'data:text/javascript,process.on("exit",()=>console.error(process.resourceUsage().maxRSS))'
 const peakMibMax = 300
-const timeout = 600_000
 
-t.setTimeout(2 * timeout)
 // Image builders give zstd a window of 8 MiB.
 for (const [tool, flags] of Object.entries({ gzip: '-1', zstd: '-1 --zstd=wlog=23' })) {
   const missing = () => spawnSync(tool, ['--version']).status !== 0 && `NO ${tool.toUpperCase()} ON THE PATH`
-  t.test(tool, { skip: skipUnlessLong || skip || missing(), timeout }, async t => {
+  t.test(tool, { skip: skipUnlessLong || skip || missing() }, async t => {
     const { home, env } = createTestStore(t)
     const make = `head -c 300M /dev/urandom >big; truncate -s 600M big; tar -c big | sha256sum; tar -c big | ${tool} ${flags} | tee layer | sha256sum; rm big`
     const [diffId, digest] = (await run('sh', ['-ec', make], { cwd: home })).stdout.match(/\w{64}/g).map(hex => `sha256:${hex}`)
