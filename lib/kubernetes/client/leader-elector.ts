@@ -69,7 +69,7 @@ export class LeaderElector {
     this.#options = resolved
   }
 
-  /** True only while it is safe to act as the leader. */
+  /** True only while it is safe to act as the leader. Once it turns false, it stays false until `onStartedLeading`. */
   get leading(): boolean {
     return this.#leading && this.#ctx.nowMs < this.#leadsUntilMs
   }
@@ -181,6 +181,8 @@ export class LeaderElector {
       return false
     }
     this.#observe(written.value)
+    // A busy thread can see the response after the deadline. The leader may have skipped work meanwhile, so it must step down.
+    if (this.#leading && !this.leading) return false
     this.#leadsUntilMs = startedMs + renewDeadlineMs
     return this.#leadsUntilMs > this.#ctx.nowMs
   }

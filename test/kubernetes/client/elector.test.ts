@@ -12,6 +12,7 @@ interface Candidate {
   readonly address: string
   elector: LeaderElector
   incarnation: number
+  terms: number
 }
 
 type EmptyProtocol = Record<never, never>
@@ -29,13 +30,16 @@ function candidate(candidates: Map<string, Candidate>): Actor<EmptyProtocol, voi
         namespace: 'kube-system',
         name: 'prize',
         identity: `${ctx.self}_${ctx.incarnation}`,
-        onStartedLeading: () => ctx.log('started'),
+        onStartedLeading: () => {
+          ctx.log('started')
+          candidates.get(ctx.self).terms++
+        },
         onStoppedLeading: reason => {
           ctx.log('stopped', { reason })
           elector.start()
         }
       })
-      candidates.set(ctx.self, { address: ctx.self, elector, incarnation: ctx.incarnation })
+      candidates.set(ctx.self, { address: ctx.self, elector, incarnation: ctx.incarnation, terms: 0 })
       elector.start()
       return elector
     },
@@ -148,6 +152,26 @@ t.test('a leader keeps its Lease while each response takes less than half of the
   }
   t.notOk(world.runUntil(() => leaders().length === 0, 60_000))
   t.strictSame(new Set(history.requests.map(line => line.split(' ')[0])), new Set(['PUT']), 'the leader renews without reading the Lease')
+})
+
+t.test('a renewal that is confirmed after the deadline ends the leadership', async t => {
+  const { world, history, living, addresses, leaders } = startElection(1, 1)
+  const [thread] = addresses
+  world.runUntil(() => leaders().length === 1, 500)
+  const writes = history.events.length
+  world.runUntil(() => history.events.length > writes, 5_000)
+  injectChange(world, { fault: 'pauseThread', thread })
+  world.run(world.nowMs + 9_000)
+  // A real thread that has fallen behind handles the response before the request's timeout.
+  world.interceptor = {
+    shouldFireTimers() {
+      world.interceptor = undefined
+      return false
+    }
+  }
+  injectChange(world, { fault: 'resumeThread', thread })
+  world.run(world.nowMs + 5_000)
+  t.strictSame([living.get(thread).terms, leaders()], [2, [thread]])
 })
 
 t.test('there are never two leaders while candidates and servers are killed, restarted or paused', async t => {
