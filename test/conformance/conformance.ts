@@ -9,6 +9,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { kubectlEnv, portStart, run, TestCluster } from '../e2e/cli-cluster-harness.js'
@@ -17,6 +18,8 @@ const parallelSpecs = 12
 const serialClusters = 3
 /** Starting e2e.test takes seconds of CPU time, so each process runs several specs. */
 const specsPerProcess = 12
+/** Starting all processes at once would starve the clusters. */
+const startIntervalMs = 4_000
 const processTimeoutMs = 3_600_000
 /** These specs wait for minutes, so they start first, each in its own process. */
 const slow = /\[Slow\]|CronJob should (schedule|replace)|Probing container should (\*not\* be|have monotonically)/
@@ -85,10 +88,11 @@ function batchesOf(all: readonly string[], size: number): (readonly string[])[] 
 async function runAll(number: number, concurrency: number, queue: (readonly string[])[]): Promise<void> {
   if (queue.length === 0) return
   const cluster = await TestCluster.up({ dataDir: path.join(folder, `cluster-${number}`), port: portStart + 10 * number })
-  const worker = async (): Promise<void> => {
+  const worker = async (_: unknown, at: number): Promise<void> => {
+    await sleep(at * startIntervalMs)
     for (let batch = queue.shift(); batch !== undefined; batch = queue.shift()) await runBatch(cluster, batch)
   }
-  await Promise.all(Array.from({ length: concurrency }, worker))
+  await Promise.all(Array.from({ length: Math.min(concurrency, queue.length) }, worker))
   if ((await cluster.end()) === 0) return
   hasClusterFailed = true
   console.log(`cluster ${number} ended badly:\n${cluster.output}`)

@@ -49,7 +49,8 @@ const conformanceJobs = kubernetesVersions.map(version => {
   const program = join(tools, `e2e-${version}.test`)
   return step(`conformance-${version}`, [node, 'dist/test/conformance/conformance.js', program], {
     variables: { KABUKI_KUBERNETES_VERSION: version },
-    missing: !existsSync(program) && `there is no ${program}`
+    missing: !existsSync(program) && `there is no ${program}`,
+    runsAlone: true
   })
 })
 

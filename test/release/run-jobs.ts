@@ -17,7 +17,7 @@ export interface Job extends NamedJob {
   /** A missing prerequisite, which keeps the job from starting. */
   readonly missing?: string | false
   readonly maySkip?: RegExp
-  /** The job fills the machine by itself. */
+  /** The job fills the machine at times, so only background jobs run beside it. */
   readonly runsAlone?: boolean
   /** The job's result does not depend on how fast it runs. */
   readonly isBackground?: boolean
@@ -44,8 +44,12 @@ export async function runJobs(jobs: readonly Job[], logFolder: string, onEnd: (j
     for (const job of background) await run(job, slot)
   }
   const foreground = runnable.filter(job => !job.isBackground && !job.runsAlone)
-  await Promise.all([runBackground(backgroundSlots[0]), runSideBySide(foreground, run).then(() => runBackground(backgroundSlots[1]))])
-  for (const job of runnable) if (job.runsAlone) await run(job, 0)
+  const runForeground = async (): Promise<void> => {
+    await runSideBySide(foreground, run)
+    for (const job of runnable) if (job.runsAlone) await run(job, 0)
+    await runBackground(backgroundSlots[1])
+  }
+  await Promise.all([runBackground(backgroundSlots[0]), runForeground()])
 }
 
 async function runSideBySide(jobs: readonly Job[], run: Run): Promise<void> {
