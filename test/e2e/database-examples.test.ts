@@ -22,7 +22,7 @@ const findings = {
   'redis-appendfsync-always.yaml': undefined,
   'redis-appendfsync-no.yaml': /lost, .* the power loss of redis-0/,
   'redis-long-lived-clients.yaml': undefined,
-  'redis-sentinel-partition.yaml': /lost, .*during the partition of redis-\d/
+  'redis-sentinel-partition.yaml': /lost, .*during (or after )?the partition of redis-\d/
 }
 
 t.test(
@@ -55,7 +55,7 @@ t.test(
       for (const { report } of scenarios.slice(0, 2))
         t.match(report, {
           probes: [{ name: 'service/db:6379' }],
-          workload: { summary: /during the partition of/, failovers: [{ writes: 'resumed' }] }
+          workload: { summary: /during (or after )?the partition of/, failovers: [{ writes: 'resumed' }] }
         })
     })
   }
