@@ -72,7 +72,7 @@ export async function runFaultMatrix(t: Test, runtime: string, start: () => Prom
     if (!selected.test(title) || !new RegExp(process.env.ONLY ?? '').test(title)) continue
     const outcome = await runCell(cell, prepareTestbed, isUntouched ? testbed : undefined).catch((error: Error) => error)
     if (outcome !== 'rejected') isUntouched = false
-    if (outcome instanceof Error) t.fail(`${title}: ${outcome.message}`, { diagnostic: false })
+    if (outcome instanceof Error) t.fail(`${title}: ${outcome.message}`, { events: await testbed?.describeWarnings().catch(String) })
     else {
       if (process.env.KABUKI_RECORD === '1') record(runtime, cell.name, cell.target, outcome)
       t.equal(outcome, outcomeOf(runtime, cell.name, cell.target), `${title}: ${outcome}`)

@@ -119,6 +119,13 @@ export class Testbed {
     return keys.map(key => `${key} [${this.observations(key).slice(-4)}]`).join(', ')
   }
 
+  /** Lists the latest warning Events, which show whether a probe or a node failed. */
+  async describeWarnings(): Promise<string> {
+    const { items } = await this.backend.request('GET', `${core}/events?fieldSelector=type=Warning`)
+    const lines = items.map(event => `${event.lastTimestamp ?? event.eventTime} ${event.involvedObject.name}: ${event.message}`)
+    return lines.sort().slice(-20).join('\n')
+  }
+
   /** Empties the canary's Services, edits the ConfigMap and binds a new pod to worker-1, or undoes that. */
   async change(isChanged: boolean): Promise<void> {
     const { request } = this.backend
