@@ -1,4 +1,4 @@
-// The parts of `npm run test:long`. Their files start in this order, so the longest come first.
+// The parts of `npm run test:long`. Their files start in this order, so the longest come first. Those that run alone start last.
 //
 // A test file belongs to test:long if it imports `long.ts`, directly or through a helper. It runs in the first part that matches its path.
 // The last part matches everything, so no file can be left out.
@@ -10,6 +10,8 @@ interface Part {
   readonly files: RegExp
   /** Its files use no real time and set no timeouts, so they run at a low priority beside the others. */
   readonly isBackground?: true
+  /** Its files fill the machine and judge calls by short timeouts, so only background parts run beside them. */
+  readonly runsAlone?: true
 }
 
 export const parts: readonly Part[] = [
@@ -21,7 +23,7 @@ export const parts: readonly Part[] = [
     isBackground: true
   },
   { name: 'install', files: /^(e2e\/package-install|containers\/image-store)/, isBackground: true },
-  { name: 'fault-effects', files: /^e2e\/fault-effects/ },
+  { name: 'fault-effects', files: /^e2e\/fault-effects/, runsAlone: true },
   { name: 'scenarios', files: /^e2e\/standard-scenarios/ },
   { name: 'databases', files: /^e2e\/database-examples/ },
   { name: 'planted', files: /^e2e\/planted/ },

@@ -23,7 +23,8 @@ export const longJobs: readonly Job[] = parts.flatMap(part =>
       command: [node, '.ci/report.mjs', `dist/test/${file}`],
       variables: { ...longVariables, TAP_TIMEOUT: String(timeoutMsOf(part) / 1000) },
       missing: usesClusterHarness(file) && noKubectl,
-      isBackground: part.isBackground
+      isBackground: part.isBackground,
+      runsAlone: part.runsAlone
     }))
 )
 
