@@ -33,6 +33,7 @@ t.test("a health check returns the server's status, or reports a timeout or an u
       if (text === '') respond(null, Buffer.from([8, 1]))
       else if (text === '\n\u0004shop') respond(null, Buffer.from([8, 2]))
       else if (text === `\n\u00c8\u0001${longName}`) respond(null, Buffer.alloc(0))
+      else if (text.endsWith('late')) respond({ code: grpc.status.DEADLINE_EXCEEDED })
       else if (!text.endsWith('hang')) respond({ code: grpc.status.NOT_FOUND, details: 'unknown service: 100 %' })
     }
   })
@@ -62,13 +63,14 @@ t.test("a health check returns the server's status, or reports a timeout or an u
     ['an unknown service gives NOT_FOUND', healthy, 'other', { code: 5, text: 'unknown service: 100 %' }],
     ['a server without the health service gives UNIMPLEMENTED', unhealthy, '', { code: 12 }],
     ['a hanging call times out', healthy, 'hang', 'timeout'],
+    ["the server's DEADLINE_EXCEEDED is a timeout too", healthy, 'late', 'timeout'],
     ['HTTP/1.1', await listening(http1Server), '', 'unreachable'],
     ['a silent server times out', await listening(silent), '', 'timeout'],
     ['a closed port is unreachable', closedPort, '', 'unreachable']
   ]
   for (const [title, serverPort, service, expected] of cases) {
     port.addresses.note('TCP', address, serverPort, serverPort) // Record the listener, as a pod would.
-    const timeoutMs = expected === 'timeout' ? 100 : 10_000
+    const timeoutMs = expected === 'timeout' ? 1_000 : 10_000 // The timeout includes connecting.
     const outcome = await port.ask<GrpcHealthResponse>('check', { address, port: serverPort, service, timeoutMs })
     if (typeof expected === 'string') t.equal(outcome.ok ? '' : outcome.error.code, expected, title)
     else t.hasStrict(outcome.ok ? outcome.value : outcome.error, expected, title)

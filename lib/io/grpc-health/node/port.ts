@@ -74,8 +74,9 @@ function encodeRequest(service: string): Uint8Array {
 
 /** Decodes `response` as a protobuf HealthCheckResponse, whose only field is `ServingStatus status = 1`. A missing status is 0. */
 function outcomeOf({ by, code, text, httpStatus }: CallResult, response: Uint8Array | undefined): GrpcHealthResponse | Rejection {
-  if (by === 'server') return { code, text, status: response?.[0] === 8 ? (response[1] ?? 0) : 0 }
+  // The server knows the deadline too, and may notice it first.
   if (code === grpcCodes.deadlineExceeded) return reject('timeout', 'no answer')
+  if (by === 'server') return { code, text, status: response?.[0] === 8 ? (response[1] ?? 0) : 0 }
   if (httpStatus === undefined) return reject('unreachable', text)
   // The response has no gRPC status. Like grpc-go, we treat HTTP 404 as an unimplemented method.
   const unexpected = `unexpected HTTP status code received from server: ${httpStatus}`
