@@ -10,6 +10,7 @@ import { type Job, timeoutMsOf } from './run-jobs.js'
 
 const node = process.execPath
 const tools = join(process.env.KABUKI_TEST_TOOLS ?? '/opt/kabuki-test-tools', 'bin')
+const prometheus = join(tools, 'prometheus')
 const longFiles = findTestFiles([''], ['suites/']).filter(hasLongTests)
 const noKubectl = missingClient('kubectl')
 const longVariables = { KABUKI_LONG: '1', PATH: tools + delimiter + process.env.PATH }
@@ -58,6 +59,8 @@ const conformanceJobs = kubernetesVersions.map(version => {
 export const releaseJobs: readonly Job[] = [
   step('ci', inEmptyFolder('git clone -q "$0" . && .ci/run'), {
     missing: process.getuid?.() !== 0 && 'this needs root',
+    // `.ci/run` gives the user nobody a PATH of its own.
+    variables: existsSync(prometheus) ? { KABUKI_PROMETHEUS: prometheus } : {},
     // The user nobody skips these tests, and root then runs them. The long tests report it if root cannot either.
     maySkip: /needs root|\/dev\/fuse|NO CGROUP/,
     runsAlone: true
