@@ -19,7 +19,10 @@ test('the shop serves requests after a node is killed', async () => {
   const [, , service] = await client.apply(manifests)
   const isOpen = shop => shop?.status?.readyReplicas === 2
   await client.until(deployment, isOpen)
-  const visit = async () => (await fetch(`http://127.0.0.1:${service.spec.ports[0].nodePort}`)).text()
+  const visit = async () => {
+    await cluster.settled() // A Service's rules follow a moment after its pods are ready.
+    return (await fetch(`http://127.0.0.1:${service.spec.ports[0].nodePort}`)).text()
+  }
   assert.equal(await visit(), 'open, with tea and biscuits')
 
   await chaos.kill('worker-1')

@@ -14,6 +14,7 @@ import {
 } from '../checkers/index.js'
 import type { StoreChangesParams, StoreChangesReply } from '../cluster/index.js'
 import type { KubernetesObject, ObjectReference } from './client.js'
+import type { SettledOptions } from './wait-until-settled.js'
 
 /** A snapshot of all stored objects. A kind with several versions appears in its storage version. */
 export interface Moment {
@@ -57,10 +58,13 @@ export interface Verdict {
 
 const withinDefaultMs = 60_000
 const pollMs = 100
+/** Some programs are never idle, and their clusters need a verdict too. */
+const settleMsMax = 10_000
 
 /** `observations` holds the responses that the test's own client received. */
 export async function checkCluster(
   fetchChanges: (params: StoreChangesParams) => Promise<StoreChangesReply>,
+  settled: (options: SettledOptions) => Promise<unknown>,
   options: CheckOptions,
   observations: readonly ObservedResponse[] = []
 ): Promise<Verdict> {
@@ -84,7 +88,14 @@ export async function checkCluster(
   }
   const eventualInvariants: Invariants<KubernetesObject> = { ...(builtInInvariants as Invariants<KubernetesObject>), ...eventually }
   let unmet: readonly Violation[] = []
-  for (const untilMs = performance.now() + withinMs; ; await sleep(pollMs)) {
+  await catchUp() // Under heavy load, the store may drop old history while we wait.
+  const untilMs = performance.now() + withinMs
+  // Until the components have reacted to the last fault or write, an outdated status could satisfy the conditions.
+  const busy = await settled({ skipWaits: false, timeoutMs: Math.max(0, Math.min(withinMs, settleMsMax)) }).then(
+    () => undefined,
+    busyReasonOf
+  )
+  for (; ; await sleep(pollMs)) {
     await catchUp()
     // Once an `always` invariant is violated, there is no point in waiting for the `eventually` conditions.
     unmet = checker.violations.length > 0 ? [] : checkInvariants(eventualInvariants, checker.snapshot)
@@ -92,7 +103,12 @@ export async function checkCluster(
   }
   const timedOut = unmet.map(({ guarantee, excerpt }) => ({ guarantee, excerpt: `${excerpt}\nafter ${withinMs / 1_000} s` }))
   const violations = [...checker.violations, ...timedOut, ...history.violations(observations)]
-  return { ok: violations.length === 0, violations, changes, text: formatVerdict(violations, changes) }
+  return { ok: violations.length === 0, violations, changes, text: formatVerdict(violations, changes, busy) }
+}
+
+function busyReasonOf(error: Error & { readonly busy?: readonly string[] }): string | undefined {
+  if (error.busy === undefined) throw error
+  return error.busy[0]
 }
 
 /** Skips store entries that are not API objects. */
@@ -102,7 +118,8 @@ export const changesOf = ({ changes }: StoreChangesReply): StoredChange<Kubernet
     return object !== undefined && (object.kind === undefined || object.metadata?.name === undefined) ? [] : [{ key, revision, object }]
   })
 
-function formatVerdict(violations: readonly Violation[], changes: number): string {
-  if (violations.length === 0) return `all guarantees held across ${changes} changes`
+function formatVerdict(violations: readonly Violation[], changes: number, busy: string | undefined): string {
+  const warning = busy === undefined ? '' : `\nThe cluster was still busy, so a status may have been outdated:\n    ${busy}`
+  if (violations.length === 0) return `all guarantees held across ${changes} changes${warning}`
   return violations.map(({ guarantee, excerpt }) => `broken: ${guarantee}\n${excerpt.replaceAll(/^/gm, '    ')}`).join('\n')
 }

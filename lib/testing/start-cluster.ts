@@ -161,7 +161,12 @@ export class RunningCluster {
     await this.chaos.heal() // We do not pass `all`, so that a terminated node is not brought back.
     await this.chaos.resume()
     await this.#call('ready', {})
-    return checkCluster(params => this.#call('past', params) as Promise<StoreChangesReply>, options, this.client.sightings.all)
+    return checkCluster(
+      params => this.#call('past', params) as Promise<StoreChangesReply>,
+      settledOptions => this.settled(settledOptions),
+      options,
+      this.client.sightings.all
+    )
   }
 
   /**

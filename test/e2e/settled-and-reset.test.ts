@@ -37,6 +37,23 @@ async function minutesAhead(): Promise<number> {
   return Math.abs(Math.round((Date.parse(metadata.creationTimestamp) - Date.now()) / minuteMs))
 }
 
+t.test('check() judges the state after the work that is under way', async t => {
+  const result = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'wrong' } }
+  const script = `import { Client } from '${new URL('../../lib/testing/client.js', import.meta.url)}'
+    while (process.uptime() < 0.5);
+    await new Client(process.env.KUBECONFIG).create(${JSON.stringify(result)})`
+  const program = await cluster.run([process.execPath, '--input-type=module', '-e', script])
+  t.teardown(() => program.stop())
+  const { text } = await cluster.check({ always: { 'nothing is wrong': now => now.find(result) && 'it exists' } })
+  t.match(text, 'broken: nothing is wrong')
+})
+
+t.test('check() passes on a cluster that never becomes idle, and says so', async t => {
+  const program = await cluster.run([process.execPath, '-e', 'for (;;);'])
+  t.teardown(() => program.stop())
+  t.match(await cluster.check({ withinMs: 200 }), { ok: true, text: /still busy.*is running/s })
+})
+
 t.test('the kubelet survives a forced deletion of a pod that is already stopping', async t => {
   const starts = async () => (await client.list('v1', 'Event')).filter(({ message }) => message === 'Starting kubelet.').length
   const spec = { containers: [{ name: 'a', image: 'example.com/a' }], terminationGracePeriodSeconds: 600 }
