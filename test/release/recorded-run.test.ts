@@ -54,3 +54,9 @@ t.test('a result is not saved if the source has changed meanwhile', async t => {
   await t.rejects(runRecorded([job('passes', prints('ok 1 - a'))], { folder, print, checkSource }), /changed/)
   t.strictSame(await runRecorded([], { folder, print }), {})
 })
+
+t.test("a job does not inherit the folders that npm chose for the check's own user", async t => {
+  t.intercept(process, 'env', { value: { ...process.env, npm_config_cache: 'private' } })
+  const jobs = [job('packs', `if (!process.env.npm_config_cache) ${prints('ok 1 - a')}`)]
+  t.equal(resultOf(jobs, await runRecorded(jobs, { folder: t.testdir(), print })), 'passed')
+})

@@ -32,6 +32,8 @@ const backgroundSlots = [7, 8]
 const sampleMs = 5_000
 const spareCoresMin = 0.9
 const lowestPriority = 19
+/** `npm run` sets these for its own user and folder. Jobs run npm as other users, and in other folders. */
+const npmOwnSettings = /^npm_config_(cache|userconfig|globalconfig|\w*prefix|loglevel)$/
 
 type Run = (job: Job, slot: number) => Promise<void>
 
@@ -86,7 +88,8 @@ async function runJob(job: Job, slot: number, logFolder: string): Promise<Attemp
   const log = path.join(logFolder, `${name.replace(/\W+/g, '-')}.${Date.now().toString(36)}.log`)
   const output = fs.openSync(log, 'a')
   const startedMs = performance.now()
-  const env = { ...process.env, TAP_JOB_ID: String(slot), TEST_RUN_FOLDER: path.resolve(logFolder), ...variables }
+  const inherited = Object.fromEntries(Object.entries(process.env).filter(([name]) => !npmOwnSettings.test(name)))
+  const env = { ...inherited, TAP_JOB_ID: String(slot), TEST_RUN_FOLDER: path.resolve(logFolder), ...variables }
   const child = spawn(command[0], command.slice(1), { env, stdio: ['ignore', output, output], detached: true })
   if (job.isBackground) lowerPriority(child.pid as number)
   const endGroup = (signal: NodeJS.Signals): void => {
