@@ -32,6 +32,7 @@ const backgroundSlots = [7, 8]
 const sampleMs = 5_000
 const spareCoresMin = 0.9
 const lowestPriority = 19
+const stopGraceMs = 10_000
 /** `npm run` sets these for its own user and folder. Jobs run npm as other users, and in other folders. */
 const npmOwnSettings = /^npm_config_(cache|userconfig|globalconfig|\w*prefix|loglevel)$/
 
@@ -83,6 +84,11 @@ function lowerPriority(pid: number): void {
   fs.writeFile(`/proc/${pid}/autogroup`, String(lowestPriority), () => {})
 }
 
+/** tap handles SIGTERM, so a busy test outlives it. This process is exiting, so another one has to wait. */
+function killGroupLater(pid: number): void {
+  spawn(process.execPath, ['-e', `setTimeout(() => process.kill(-${pid}, 'SIGKILL'), ${stopGraceMs})`], { stdio: 'ignore', detached: true })
+}
+
 async function runJob(job: Job, slot: number, logFolder: string): Promise<Attempt> {
   const { name, command, variables, maySkip } = job
   const log = path.join(logFolder, `${name.replace(/\W+/g, '-')}.${Date.now().toString(36)}.log`)
@@ -99,7 +105,10 @@ async function runJob(job: Job, slot: number, logFolder: string): Promise<Attemp
       child.kill(signal) // The group has ended, or the system has no process groups.
     }
   }
-  const stop = (): void => endGroup('SIGTERM')
+  const stop = (): void => {
+    endGroup('SIGTERM')
+    killGroupLater(child.pid as number)
+  }
   process.once('exit', stop)
   const timer = setTimeout(() => {
     fs.writeSync(output, `The job was killed after ${timeoutMsOf(job) / 60_000} minutes.\n`)
@@ -108,7 +117,7 @@ async function runJob(job: Job, slot: number, logFolder: string): Promise<Attemp
   const [code] = await once(child, 'exit')
   clearTimeout(timer)
   process.off('exit', stop)
-  stop()
+  endGroup('SIGTERM')
   fs.closeSync(output)
   return { ...judge(code, fs.readFileSync(log, 'utf8'), maySkip), seconds: Math.round((performance.now() - startedMs) / 1000), log }
 }
