@@ -36,7 +36,10 @@ export interface CheckOptions {
   readonly always?: Readonly<Record<string, Promised>>
   /** Conditions that the cluster must reach. They must all hold at the same time when the check looks at them. */
   readonly eventually?: Readonly<Record<string, Promised>>
-  /** How long to wait for the `eventually` conditions. Default: 60,000. */
+  /**
+   * How long to wait for the `eventually` conditions. Default: 60,000. The check first waits until the cluster is idle, for up to 3 s, or
+   * for up to 10 s of the time that you set here.
+   */
   readonly withinMs?: number
 }
 
@@ -60,6 +63,8 @@ const withinDefaultMs = 60_000
 const pollMs = 100
 /** Some programs are never idle, and their clusters need a verdict too. */
 const settleMsMax = 10_000
+/** Jest and Vitest end a test after 5 s by default. */
+const settleDefaultMs = 3_000
 
 /** `observations` holds the responses that the test's own client received. */
 export async function checkCluster(
@@ -69,6 +74,7 @@ export async function checkCluster(
   observations: readonly ObservedResponse[] = []
 ): Promise<Verdict> {
   const { always = {}, eventually = {}, withinMs = withinDefaultMs } = options
+  if (Number.isNaN(withinMs)) throw new RangeError('withinMs must be a number of milliseconds, not NaN')
   const checker = new InvariantChecker<KubernetesObject>(always)
   const history = new StoredHistory()
   const initialReply = await fetchChanges({})
@@ -91,10 +97,9 @@ export async function checkCluster(
   await catchUp() // Under heavy load, the store may drop old history while we wait.
   const untilMs = performance.now() + withinMs
   // Until the components have reacted to the last fault or write, an outdated status could satisfy the conditions.
-  const busy = await settled({ skipWaits: false, timeoutMs: Math.max(0, Math.min(withinMs, settleMsMax)) }).then(
-    () => undefined,
-    busyReasonOf
-  )
+  const timeoutMs = Math.max(0, Math.min(options.withinMs ?? settleDefaultMs, settleMsMax))
+  const busy =
+    checker.violations.length > 0 ? undefined : await settled({ skipWaits: false, timeoutMs }).then(() => undefined, busyReasonOf)
   for (; ; await sleep(pollMs)) {
     await catchUp()
     // Once an `always` invariant is violated, there is no point in waiting for the `eventually` conditions.
@@ -118,8 +123,10 @@ export const changesOf = ({ changes }: StoreChangesReply): StoredChange<Kubernet
     return object !== undefined && (object.kind === undefined || object.metadata?.name === undefined) ? [] : [{ key, revision, object }]
   })
 
+const busyAdvice = 'To wait longer, await cluster.settled() and check again.'
+
 function formatVerdict(violations: readonly Violation[], changes: number, busy: string | undefined): string {
-  const warning = busy === undefined ? '' : `\nThe cluster was still busy, so a status may have been outdated:\n    ${busy}`
+  const warning = busy === undefined ? '' : `\nThe cluster was still busy, so a status may have been outdated:\n    ${busy}\n${busyAdvice}`
   if (violations.length === 0) return `all guarantees held across ${changes} changes${warning}`
   return violations.map(({ guarantee, excerpt }) => `broken: ${guarantee}\n${excerpt.replaceAll(/^/gm, '    ')}`).join('\n')
 }

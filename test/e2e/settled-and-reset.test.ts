@@ -44,7 +44,7 @@ t.test('check() judges the state after the work that is under way', async t => {
     await new Client(process.env.KUBECONFIG).create(${JSON.stringify(result)})`
   const program = await cluster.run([process.execPath, '--input-type=module', '-e', script])
   t.teardown(() => program.stop())
-  const { text } = await cluster.check({ always: { 'nothing is wrong': now => now.find(result) && 'it exists' } })
+  const { text } = await cluster.check({ withinMs: minuteMs, always: { 'nothing is wrong': now => now.find(result) && 'it exists' } })
   t.match(text, 'broken: nothing is wrong')
 })
 
