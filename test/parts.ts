@@ -10,7 +10,7 @@ interface Part {
   readonly files: RegExp
   /** Its files use no real time and set no timeouts, so they run at a low priority beside the others. */
   readonly isBackground?: true
-  /** Its files fill the machine and judge calls by short timeouts, so only background parts run beside them. */
+  /** Its files judge calls by short timeouts, so only background parts run beside them. */
   readonly runsAlone?: true
 }
 
@@ -30,7 +30,8 @@ export const parts: readonly Part[] = [
   { name: 'explore-command', files: /^e2e\/explore-command/ },
   { name: 'explore', files: /^(e2e|docs)\/explore/ },
   { name: 'fault-table', files: /^e2e\/fault-table/ },
-  { name: 'chaos', files: /^(e2e\/(chaos|fault-impact)|docs\/chaos)/ },
+  { name: 'chaos', files: /^e2e\/(chaos|fault-impact)/ },
+  { name: 'chaos-guide', files: /^docs\/chaos/, runsAlone: true },
   { name: 'faults', files: /^(faults\/|e2e\/(faults|api-faults|dns|pod-traffic|partition|link-fault-scope))/ },
   {
     name: 'containers',
