@@ -147,8 +147,8 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
 
   // A peer has died or become unreachable. Fail the requests and streams that were waiting for it at that time, and
   // cancel its requests to us.
-  #handlePeerLost({ from: address, type, body: reason, count: lastRequestId }: Envelope): void {
-    const error: Failure = { code: 'down', definite: type === 'unhandled', detail: `${address}: ${reason}` }
+  #handlePeerLost({ from: address, body: reason, count: lastRequestId }: Envelope): void {
+    const error: Failure = { code: 'down', definite: false, detail: `${address}: ${reason}` }
     this.#outgoingRequests.failRequestsTo(address, lastRequestId, error)
     this.#incomingStreams.failStreamsFrom(address, error)
     for (const { request } of this.#incomingRequests.all()) if (request.from === address) this.#handleCancel(request)

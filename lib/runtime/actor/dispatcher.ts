@@ -101,11 +101,11 @@ export class Dispatcher implements RouterOwner {
   }
 
   /**
-   * Called when actors have died with their thread, or their thread has become unreachable. `unhandled` means that they
-   * never started to handle the requests in flight, so those fail definitely.
+   * Called when actors have died with their thread, or their thread has become unreachable. Requests in flight fail
+   * indefinitely, even after an orderly exit, because the network may have lost their replies.
    */
-  handleActorsLost(addresses: readonly string[], reason: string, unhandled = false): void {
-    this.#router.handleActorsLost(addresses, reason, unhandled)
+  handleActorsLost(addresses: readonly string[], reason: string): void {
+    this.#router.handleActorsLost(addresses, reason)
   }
 
   /** Called when an envelope cannot be serialized for another thread. This is treated as a failure of the turn that sent it. */

@@ -67,13 +67,21 @@ export class EnvelopeRouter {
   }
 
   /** Notifies local actors that the given actors have died with their thread, or that their thread has become unreachable. */
-  handleActorsLost(addresses: readonly string[], reason: string, unhandled: boolean): void {
+  handleActorsLost(addresses: readonly string[], reason: string): void {
     // The notifications go through the mailbox, so they are handled after the dead actors' last messages, and not while
     // the recipient is paused or waiting for a save.
     for (const { cell, mailbox, children, monitoring } of this.actorEntries.values()) {
       const mayBeAffected = cell.hasOpenRequests || mailbox.size > 0
-      const type = unhandled ? 'unhandled' : ''
-      const notice = { kind: 'lost', to: cell.address, life: 0, id: 0, type, body: reason, count: cell.lastRequestId, stamp: 0 } as const
+      const notice = {
+        kind: 'lost',
+        to: cell.address,
+        life: 0,
+        id: 0,
+        type: '',
+        body: reason,
+        count: cell.lastRequestId,
+        stamp: 0
+      } as const
       for (const from of addresses) {
         if (mayBeAffected) this.deliver({ ...notice, from })
         if (children.has(from) || monitoring.has(from)) this.deliver(downNotice(from, cell.address, reason))

@@ -349,9 +349,7 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
   }
 
   handleActorsLost(addresses: readonly string[], reason: string): void {
-    // A thread exits as `empty` only after its last actor has exited and sent its notifications. Requests still in
-    // flight to it were therefore never handled.
-    this.dispatcher.handleActorsLost(addresses, reason, reason === 'empty')
+    this.dispatcher.handleActorsLost(addresses, reason)
     this.#schedule()
   }
 

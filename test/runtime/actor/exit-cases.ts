@@ -181,7 +181,8 @@ export const exitCases: readonly SemanticsCase[] = [
       const stopped = (address: string) => linesOf(h, address, 'stopping').length === 1
       await h.until('the children have stopped', () => stopped('m1/near') && stopped('m1/far'))
       t.hasStrict(linesOf(h, 'm1/near', 'stopping'), [{ fields: { reason: 'parent ended: failed: blown' } }])
-      t.hasStrict(await h.ask('m1/far', 'echo', 'x'), { ok: false, error: { definite: true } })
+      // The request gets `down` if it races with the exit of the child's thread.
+      t.match(await h.ask('m1/far', 'echo', 'x'), { ok: false, error: { code: /^(unreachable|down)$/ } })
     }
   },
   {

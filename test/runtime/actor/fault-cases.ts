@@ -1,6 +1,6 @@
 // Test cases for link and clock faults, which must behave the same in worker threads and in the simulator.
 
-import { type Harness, linesOf, loggedTexts, play, playAndFlush, type SemanticsCase } from './harness.js'
+import { awaitOutcome, type Harness, linesOf, loggedTexts, play, playAndFlush, type SemanticsCase } from './harness.js'
 
 const a = 'm1/a'
 const b = 'm2/b'
@@ -46,6 +46,18 @@ export const faultCases: readonly SemanticsCase[] = [
       const shuffled = await sendOver({ reorder: 0.5 })
       t.strictNotSame(shuffled, numbered(100))
       t.strictSame(shuffled.sort(), numbered(100).sort())
+    }
+  },
+  {
+    name: 'a request whose reply was lost fails indefinitely when the last actor of the receiving thread exits',
+    async run(t, h) {
+      await h.start(a)
+      await h.start(b)
+      await h.setLinks({ 'm2>m1': { loss: 1 } })
+      const body = [{ do: 'stop', reason: 'done' }]
+      await play(h, a, { do: 'ask', to: b, type: 'play', body, timeoutMs: 5_000, tag: 'handled' })
+      t.hasStrict(await awaitOutcome(h, 'handled'), { definite: false })
+      t.hasStrict(await h.ask(b, 'echo', 'x'), { ok: false }, 'the request took effect')
     }
   },
   {
