@@ -146,9 +146,12 @@ export function planLiveFaults(
  * Returns keys for what a fault affects. Faults that share a key are never planned to overlap, because the later one
  * would often have no effect or find its target stopped.
  */
-function conflictKeysOf({ kind, fault }: LiveFault, { actors }: LiveTargets): string[] {
+function conflictKeysOf({ kind, fault }: LiveFault, { actors, machines }: LiveTargets): string[] {
   if (fault === undefined || fault.targets.length === 0) return [kind]
   const { targetType, heldComponents } = faultKindOf(fault)
+  // A duplicated write is handled twice. If its first reply were lost or overtaken, the client would see the copy's
+  // conflict although the write took effect. TCP rules that out in Kubernetes, so the API does not guard against it.
+  if (fault.action === 'duplicate') return machines.map(name => `links of ${name}`)
   if (targetType === 'link') return fault.targets.map(name => `links of ${name}`)
   if (heldComponents === undefined) return [`${kind} of ${fault.targets[0]}`]
   const affected = actors.filter(({ address, thread }) => [address, thread, machineOf(address)].includes(fault.targets[0] as string))

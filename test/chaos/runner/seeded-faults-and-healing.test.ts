@@ -4,7 +4,7 @@ import t from 'tap'
 import { LiveFaultInjector } from '../../../lib/chaos/runner/fault-injector.js'
 import { hasFaultTarget, liveFaultKinds, planLiveFaults } from '../../../lib/chaos/runner/fault-plan.js'
 import { faultTargetsOf } from '../../../lib/chaos/runner/target-cluster.js'
-import { catalogue, readFault } from '../../../lib/faults/index.js'
+import { catalogue, faultKindOf, readFault } from '../../../lib/faults/index.js'
 import { findController } from '../../../lib/kubernetes/controllers/index.js'
 
 const actor = (address, facts = {}) => ({ address, actor: address.split('/')[1], thread: address, state: 'running', ...facts })
@@ -58,6 +58,13 @@ t.test('a long fault plan covers every fault kind and eligible target, without o
     timedFaults.every(({ fault, clock, lastsMs }) => fault?.forMs === lastsMs || clock?.end !== undefined),
     'every fault with a duration has an end'
   )
+})
+
+t.test('messages are never duplicated while another link fault is active', async t => {
+  const plan = planOf(status, 1, 3_600_000).filter(({ fault }) => fault && faultKindOf(fault).targetType === 'link')
+  const overlapping = plan.filter(a => plan.some(b => a !== b && a.atMs < b.atMs + b.lastsMs && b.atMs < a.atMs + a.lastsMs))
+  const kinds = new Set(overlapping.map(({ kind }) => kind))
+  t.strictSame([kinds.has('lose'), kinds.has('duplicate')], [true, false])
 })
 
 t.test('a fault that evicts pods needs a second node', async t => {
