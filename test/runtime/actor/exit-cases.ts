@@ -174,6 +174,8 @@ export const exitCases: readonly SemanticsCase[] = [
     name: 'children stop with their parent, whether or not they share its thread',
     async run(t, h) {
       await h.start(a)
+      // This actor keeps the thread alive, so that it can report that the last ask was not handled.
+      await h.start('m1/stays', 'puppet', {}, 'm1/far')
       await play(h, a, { do: 'spawn', name: 'near', actor: 'puppet' }, { do: 'spawn', name: 'far', actor: 'puppet', thread: 'm1/far' })
       const started = (address: string) => linesOf(h, address, 'started').length === 1
       await h.until('the children have started', () => started('m1/near') && started('m1/far'))
@@ -181,8 +183,7 @@ export const exitCases: readonly SemanticsCase[] = [
       const stopped = (address: string) => linesOf(h, address, 'stopping').length === 1
       await h.until('the children have stopped', () => stopped('m1/near') && stopped('m1/far'))
       t.hasStrict(linesOf(h, 'm1/near', 'stopping'), [{ fields: { reason: 'parent ended: failed: blown' } }])
-      // The request gets `down` if it races with the exit of the child's thread.
-      t.match(await h.ask('m1/far', 'echo', 'x'), { ok: false, error: { code: /^(unreachable|down)$/ } })
+      t.hasStrict(await h.ask('m1/far', 'echo', 'x'), { ok: false, error: { definite: true } })
     }
   },
   {
