@@ -6,8 +6,9 @@
 // lib/kubernetes/scheduler: scheduler.ts makes the decisions, and loop/scheduling-loop.ts executes them.
 
 import { socketsPort } from '../lib/io/sockets/index.js'
-import { ApiClient, type ApiRef, electionIdentityOf, LeaderElector } from '../lib/kubernetes/client/index.js'
+import { ApiClient, type ApiRef, LeaderElector } from '../lib/kubernetes/client/index.js'
 import { type GateConfig, gatesOf } from '../lib/kubernetes/feature-gates/index.js'
+import { electionIdentityOf } from '../lib/kubernetes/names/index.js'
 import {
   createExtenders,
   type ElectionSettings,

@@ -126,7 +126,12 @@ export async function testSeveralMembers(t: Test, url: string): Promise<void> {
   t.match((await second.kabuki('clock', 'advance', '1m')).stderr, /this cluster has 3 members: each uses its machine's clock/)
   t.match((await first.kabuki('member', 'remove', '2')).stderr, /member 2 on .* is running: stop it first/)
 
+  // Like a renewal whose response has not arrived yet, this write outdates the leaders' copies of their Leases.
+  const leaderLeases = ['-n', 'kube-system', 'leases', 'kube-scheduler', 'kube-controller-manager']
+  await first.kubectlOk('annotate', ...leaderLeases, 'changed=yes')
   await Promise.all([first.end(), third.end()])
+  const holders = await second.kubectlOk('get', ...leaderLeases, '-o', 'jsonpath={.items[*].spec.holderIdentity}')
+  t.notMatch(holders, /(^| |m2-)control-0/, 'stopped members hold no Lease, even if it changed just before they stopped')
   await until('the remaining member becomes the leader', async () =>
     (await second.status()).leaders.scheduler?.startsWith('m1-control-0/scheduler')
   )

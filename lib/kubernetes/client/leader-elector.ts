@@ -34,14 +34,6 @@ export interface LeaderElectorOptions {
 
 export const electionDefaults = { leaseDurationMs: 15_000, renewDeadlineMs: 10_000, retryPeriodMs: 2_000 } as const
 
-/**
- * Returns a candidate's identity. All incarnations of an actor share it because only one exists at a time, so a
- * restarted actor need not wait for the Lease to expire. Processes have no such guarantee, so each appends its
- * `startId`, as upstream's components append a UUID to their hostname.
- */
-export const electionIdentityOf = (address: string, startId: string | undefined): string =>
-  startId === undefined ? address : `${address}_${startId}`
-
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 const backOffBaseMs = 20

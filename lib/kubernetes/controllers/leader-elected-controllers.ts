@@ -4,8 +4,8 @@
 // loses the Lease, it stops the controllers that need it, and campaigns again only after all of them have ended.
 
 import type { Context, Delay } from '../../runtime/actor/index.js'
-import { ApiClient, type ApiRef, electionDefaults, electionIdentityOf, LeaderElector } from '../client/index.js'
-import { isHeldByOtherMember } from '../names/index.js'
+import { ApiClient, type ApiRef, electionDefaults, LeaderElector } from '../client/index.js'
+import { electionIdentityOf, isHeldByOtherMember } from '../names/index.js'
 import type { ControllerDefinition } from './controller-framework.js'
 import { ControllerSupervisor } from './controller-supervisor.js'
 import type { ControllerSelection } from './controllers-flag.js'

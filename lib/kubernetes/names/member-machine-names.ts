@@ -13,3 +13,11 @@ export const memberOf = (name: string): number => Number(/^m([1-9])-(?:control|w
 /** Returns whether the `holder` of a Lease runs in a different kabuki process than the actor at `address`. */
 export const isHeldByOtherMember = (holder: unknown, address: string): boolean =>
   typeof holder === 'string' && holder !== '' && memberOf(holder) !== memberOf(address)
+
+/**
+ * Returns a candidate's identity. All incarnations of an actor share it because only one exists at a time, so a
+ * restarted actor need not wait for the Lease to expire. Processes have no such guarantee, so each appends its
+ * `startId`, as upstream's components append a UUID to their hostname.
+ */
+export const electionIdentityOf = (address: string, startId: string | undefined): string =>
+  startId === undefined ? address : `${address}_${startId}`
