@@ -108,6 +108,9 @@ t.test('real nodes work alongside built-in nodes that run real containers', { ti
   await site.applyRoutes()
   await assertResponse('own', 'far-web', 'real far-web')
   await assertResponse('near', 'own-web', 'real own-web')
+  // The restart renewed the API's certificate. A real kube-proxy learns of a new Service only if its token is still valid.
+  await site.apply(service('later', { selector: { app: 'own-web' } }))
+  await assertResponse('near', 'later', 'real own-web')
   await site.kubectl('delete', 'csr', '--all')
   await plane.run('rm /var/lib/kubelet/pki/kubelet-server*; systemctl restart kubelet')
   const approved = async () => /Approved,Issued/.test(await site.kubectl('get', 'csr'))

@@ -68,14 +68,16 @@ export function ensurePki({ directory, hosts = [], nowMs, shared }: PkiOptions):
     const stored = readKeyPair(directory, file)
     if (provided !== undefined)
       return stored?.certPem === provided.certPem && stored.keyPem === provided.keyPem ? stored : writeKeyPair(directory, file, provided)
-    if (stored !== undefined && isReusable(stored, undefined, [], nowMs)) return stored
+    if (stored !== undefined && isIssuedBy(stored, stored) && isCurrent(stored, [], nowMs)) return stored
     return writeKeyPair(directory, file, makeAuthority(validityPeriod(nowMs, authorityDays)))
   }
   const authority = ensureAuthority('ca', shared?.authority)
   const ensureLeaf = (file: string, covered: readonly string[], subject: LeafSubject, issuer = authority): CertificateAndKey => {
-    const found = readKeyPair(directory, file)
-    if (found !== undefined && isReusable(found, issuer, covered, nowMs)) return found
-    return writeKeyPair(directory, file, makeLeaf(issuer, subject, validityPeriod(nowMs, leafDays)))
+    const stored = readKeyPair(directory, file)
+    const found = stored !== undefined && isIssuedBy(stored, issuer) ? stored : undefined
+    if (found !== undefined && isCurrent(found, covered, nowMs)) return found
+    // A renewal keeps the key, because the API server's key also signs service account tokens.
+    return writeKeyPair(directory, file, makeLeaf(issuer, subject, validityPeriod(nowMs, leafDays), found?.keyPem))
   }
   const server = ensureLeaf('apiserver', names, { commonName: 'kube-apiserver', organizations: [], hosts: names })
   const admin = ensureLeaf('admin', [], { commonName: 'kubernetes-admin', organizations: ['system:masters'], hosts: [] })
@@ -115,18 +117,23 @@ const validityPeriod = (nowMs: number, days: number): { readonly notBefore: Date
   notAfter: new Date(nowMs + days * dayMs)
 })
 
-function isReusable(issued: CertificateAndKey, authority: CertificateAndKey | undefined, names: readonly string[], nowMs: number): boolean {
+/** Returns whether the certificate belongs to its key, and was signed by that CA. */
+function isIssuedBy(issued: CertificateAndKey, authority: CertificateAndKey): boolean {
   try {
     const certificate = new X509Certificate(issued.certPem)
-    if (Date.parse(certificate.validFrom) > nowMs || Date.parse(certificate.validTo) < nowMs + renewBeforeMs) return false
     const key = createPublicKey(issued.keyPem).export({ type: 'spki', format: 'pem' })
     if (certificate.publicKey.export({ type: 'spki', format: 'pem' }) !== key) return false
-    const signer = new X509Certificate((authority ?? issued).certPem)
-    if (!certificate.checkIssued(signer) || !certificate.verify(signer.publicKey)) return false
-    return names.every(name => (isIP(name) > 0 ? certificate.checkIP(name) : certificate.checkHost(name)) !== undefined)
+    const signer = new X509Certificate(authority.certPem)
+    return certificate.checkIssued(signer) && certificate.verify(signer.publicKey)
   } catch {
     return false
   }
+}
+
+function isCurrent({ certPem }: CertificateAndKey, names: readonly string[], nowMs: number): boolean {
+  const certificate = new X509Certificate(certPem)
+  if (Date.parse(certificate.validFrom) > nowMs || Date.parse(certificate.validTo) < nowMs + renewBeforeMs) return false
+  return names.every(name => (isIP(name) > 0 ? certificate.checkIP(name) : certificate.checkHost(name)) !== undefined)
 }
 
 function readKeyPair(directory: string, name: string): CertificateAndKey | undefined {
