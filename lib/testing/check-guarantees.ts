@@ -123,7 +123,7 @@ export const changesOf = ({ changes }: StoreChangesReply): StoredChange<Kubernet
     return object !== undefined && (object.kind === undefined || object.metadata?.name === undefined) ? [] : [{ key, revision, object }]
   })
 
-const busyAdvice = 'To wait longer, await cluster.settled() and check again.'
+const busyAdvice = `To wait up to ${settleMsMax / 1_000} s, set withinMs. To wait until it is idle, await settled().`
 
 function formatVerdict(violations: readonly Violation[], changes: number, busy: string | undefined): string {
   const warning = busy === undefined ? '' : `\nThe cluster was still busy, so a status may have been outdated:\n    ${busy}\n${busyAdvice}`
