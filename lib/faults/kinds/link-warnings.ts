@@ -1,4 +1,4 @@
-// Warnings about traffic that link faults cannot affect.
+// Warnings about traffic that link faults cannot affect, or affect differently than in Kubernetes.
 
 import type { AffectedTargets, ResolvedFault } from '../fault-kind-definition.js'
 import { podWarnings, runtimeWarnings } from '../fault-limitation-warnings.js'
@@ -56,4 +56,14 @@ export function bypassWarnings({ sides }: AffectedTargets, { bypasses = [] }: Pi
     const senders = relevant.filter(bypass => bypass.traffic === traffic).map(({ node, pod }) => (pod === undefined ? node : podKeyOf(pod)))
     return `the fault misses ${traffic}: ${formatNames(senders)}`
   })
+}
+
+/** A duplicated write is handled twice. If its first reply is lost or overtaken, the client gets the copy's conflict. */
+export function duplicateWriteWarnings(added: ResolvedFault, active: readonly ResolvedFault[], { runtimes }: FaultTopology): string[] {
+  const affectsMessages = ({ hit }: ResolvedFault): boolean => hit.ways.length > 0 && !isPodLink(hit)
+  const isDuplicate = ({ fault }: ResolvedFault): boolean => fault.action === 'duplicate'
+  const isKubernetes = runtimes !== undefined
+  return isKubernetes && affectsMessages(added) && active.some(other => affectsMessages(other) && isDuplicate(other) !== isDuplicate(added))
+    ? ['with duplicate and another link fault, a stored write may get a 409']
+    : []
 }
