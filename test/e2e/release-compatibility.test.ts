@@ -28,7 +28,8 @@ const releasesDir = fileURLToPath(new URL('../../../test/e2e/released/', import.
 const read = (file: string): Buffer => readFileSync(path.join(releasesDir, file))
 const readList = (file: string): string[] => read(file).toString().trim().split(/[,\n]/)
 /** The releases whose fixtures also list the fields of `kabuki status` and the exports of `kabuki/actors`. */
-const recentReleases = ['9facf667', '45ac9b6c', '6d35497b8'] as const
+const recentReleases = ['9facf667', '45ac9b6c', '6d35497b8', 'b85b10cfb'] as const
+const newestRelease = recentReleases.at(-1)
 const laterReleases = ['f9b3146d', ...recentReleases] as const
 const longTestOptions = { timeout: 300_000, skip: skipUnlessLong }
 const baseExports =
@@ -234,19 +235,6 @@ t.test(
   }
 )
 
-/** Reads a release's trace, and returns a function that counts its records of one kind. */
-function traceCounter(release: string): (kind: string) => number {
-  const reader = new TraceReader()
-  const records = [...reader.parseChunk(gunzipSync(read(`${release}/run.trace.gz`)).toString()), ...reader.end()]
-  return kind => records.filter(({ what }) => what === kind).length
-}
-
-t.test('a trace of release f9b3146d can be read', async t => {
-  const count = traceCounter('f9b3146d')
-  t.strictSame(['actor', 'object', 'watch'].map(count), [110, 311, 133])
-  t.ok(count('message') > 0)
-})
-
 /** Returns the path of every field in jq notation, such as `.actors[].state`. */
 function listFieldPaths(value: unknown, prefix = ''): string[] {
   if (typeof value !== 'object' || value === null) return [prefix]
@@ -259,7 +247,7 @@ function listFieldPaths(value: unknown, prefix = ''): string[] {
 for (const release of recentReleases) {
   t.test(
     `a data directory of release ${release} opens with its volumes, its added node and all status fields`,
-    { timeout: 300_000, skip: release === '45ac9b6c' && skipUnlessLong },
+    { timeout: 300_000, skip: release !== '9facf667' && release !== newestRelease && skipUnlessLong },
     async t => {
       const cluster = await startFromDataDir(t, release)
       await assertVolumeData(t, cluster)
@@ -284,28 +272,29 @@ for (const release of recentReleases) {
 
   t.test(
     `a snapshot of release ${release} is restored with its objects`,
-    { timeout: 300_000, skip: release !== '6d35497b8' && skipUnlessLong },
+    { timeout: 300_000, skip: release !== newestRelease && skipUnlessLong },
     async t => assertShopObjects(t, await startFromSnapshot(t, release), release)
   )
 }
 
-t.test('a trace of release 9facf667 can be read', async t => {
-  const count = traceCounter('9facf667')
-  t.strictSame(['actor', 'object', 'load', 'note'].map(count), [674, 539, 1284, 14])
-  t.ok(count('message') > 0)
-})
+/** The number of records of each kind in a release's trace. */
+const traceCounts = {
+  f9b3146d: { actor: 110, object: 311, watch: 133 },
+  '9facf667': { actor: 674, object: 539, load: 1284, note: 14 },
+  '45ac9b6c': { actor: 114, object: 312, watch: 133, load: 79, note: 9 },
+  '6d35497b8': { actor: 151, object: 328, watch: 134, load: 181, note: 9 },
+  b85b10cfb: { actor: 119, object: 314, watch: 134, load: 99, note: 8, message: 3882 }
+}
 
-t.test('a trace of release 45ac9b6c can be read', async t => {
-  const count = traceCounter('45ac9b6c')
-  t.strictSame(['actor', 'object', 'watch', 'load', 'note'].map(count), [114, 312, 133, 79, 9])
-  t.ok(count('message') > 0)
-})
-
-t.test('a trace of release 6d35497b8 can be read', async t => {
-  const count = traceCounter('6d35497b8')
-  t.strictSame(['actor', 'object', 'watch', 'load', 'note'].map(count), [151, 328, 134, 181, 9])
-  t.ok(count('message') > 0)
-})
+for (const release of laterReleases) {
+  t.test(`a trace of release ${release} can be read`, async t => {
+    const reader = new TraceReader()
+    const records = [...reader.parseChunk(gunzipSync(read(`${release}/run.trace.gz`)).toString()), ...reader.end()]
+    const count = (kind: string): number => records.filter(({ what }) => what === kind).length
+    for (const [kind, expected] of Object.entries(traceCounts[release])) t.equal(count(kind), expected, kind)
+    t.ok(count('message') > 0)
+  })
+}
 
 // Upgrades -------------------------------------------------------------------------------------------------
 
