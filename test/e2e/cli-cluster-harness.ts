@@ -34,8 +34,14 @@ export interface UpOptions {
 // Preloaded modules are slow to load, and not readable by every user.
 delete process.env.NODE_OPTIONS
 
-const caches = mkdtempSync(path.join(tmpdir(), 'kabuki-kubectl-'))
-process.once('exit', () => rmSync(caches, { recursive: true, force: true }))
+/** Creates a folder that is removed when this process exits. */
+function temporaryFolder(prefix: string): string {
+  const folder = mkdtempSync(path.join(tmpdir(), prefix))
+  temporaryFolders.push(folder)
+  return folder
+}
+const temporaryFolders: string[] = []
+const caches = temporaryFolder('kabuki-kubectl-')
 
 /** The environment for one cluster's kubectl. A shared discovery cache could hold the kinds of an earlier cluster on the same port. */
 export const kubectlEnv = (dataDir: string): Record<string, string> => ({
@@ -47,7 +53,17 @@ const running = new Set<ChildProcess>()
 const killAll = (): void => {
   for (const child of running) child.kill('SIGKILL')
 }
-process.once('exit', killAll)
+process.once('exit', () => {
+  killAll()
+  for (const folder of temporaryFolders) {
+    try {
+      rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
+    } catch (error) {
+      // Rootless containers can leave files that belong to subordinate IDs.
+      console.error(`The test could not remove ${folder}: ${error}`)
+    }
+  }
+})
 // The test runner sends SIGALRM to a test that times out.
 for (const signal of ['SIGALRM', 'SIGHUP', 'SIGTERM'] as const)
   process.once(signal, () => {
@@ -73,7 +89,7 @@ export class TestCluster {
   static async up({
     args = [],
     uid,
-    dataDir = mkdtempSync(path.join(tmpdir(), 'kabuki-e2e-')),
+    dataDir = temporaryFolder('kabuki-e2e-'),
     port = portStart,
     env = {}
   }: UpOptions = {}): Promise<TestCluster> {
