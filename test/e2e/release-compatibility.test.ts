@@ -29,7 +29,6 @@ const read = (file: string): Buffer => readFileSync(path.join(releasesDir, file)
 const readList = (file: string): string[] => read(file).toString().trim().split(/[,\n]/)
 /** The releases whose fixtures also list the fields of `kabuki status` and the exports of `kabuki/actors`. */
 const recentReleases = ['9facf667', '45ac9b6c', '6d35497b8', 'b85b10cfb'] as const
-const newestRelease = recentReleases.at(-1)
 const laterReleases = ['f9b3146d', ...recentReleases] as const
 const longTestOptions = { timeout: 300_000, skip: skipUnlessLong }
 const baseExports =
@@ -247,7 +246,7 @@ function listFieldPaths(value: unknown, prefix = ''): string[] {
 for (const release of recentReleases) {
   t.test(
     `a data directory of release ${release} opens with its volumes, its added node and all status fields`,
-    { timeout: 300_000, skip: release !== '9facf667' && release !== newestRelease && skipUnlessLong },
+    { timeout: 300_000, skip: release === '45ac9b6c' && skipUnlessLong },
     async t => {
       const cluster = await startFromDataDir(t, release)
       await assertVolumeData(t, cluster)
@@ -272,7 +271,7 @@ for (const release of recentReleases) {
 
   t.test(
     `a snapshot of release ${release} is restored with its objects`,
-    { timeout: 300_000, skip: release !== newestRelease && skipUnlessLong },
+    { timeout: 300_000, skip: (release === '9facf667' || release === '45ac9b6c') && skipUnlessLong },
     async t => assertShopObjects(t, await startFromSnapshot(t, release), release)
   )
 }
