@@ -2,7 +2,6 @@
 // without faults, including their recording and checking, in the same kind of pool thread that the command uses.
 
 import { SeedPool } from '../lib/runtime/threads/seed-pool.js'
-import { seedModuleUrlOf } from '../lib/simulation/node/index.js'
 import {
   type ClusterRunConfig,
   type SeedRequest,
@@ -10,7 +9,8 @@ import {
   type StoreRunConfig,
   type WorkloadName,
   workloads
-} from '../lib/workloads/index.js'
+} from '../lib/sim-command/workloads/index.js'
+import { seedModuleUrlOf } from '../lib/simulation/node/index.js'
 import { median } from './measurement-rounds.js'
 import type { Measurement, Scenario } from './scenario.js'
 

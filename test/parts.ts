@@ -15,7 +15,7 @@ interface Part {
 }
 
 export const parts: readonly Part[] = [
-  { name: 'seeds', files: /^(seed-search|runtime\/sim|store\/raft)\//, isBackground: true },
+  { name: 'seeds', files: /^(sim-command|runtime\/sim|store\/raft)\//, isBackground: true },
   { name: 'mutation', files: /^mutation\//, isBackground: true },
   {
     name: 'simulations',

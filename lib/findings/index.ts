@@ -3,6 +3,7 @@
 export { formatAcceptLines, parseAcceptFile } from './accept-file.js'
 export { type Finding, findingId, mergeFindings, violationFindings } from './finding.js'
 export { findingsHtml } from './html.js'
+export { formatJunitXml, type TestCase } from './junit.js'
 export { SecretFilter } from './secret-filter.js'
 export { acceptedLines, fieldLines, findingsText, hangingIndent, unwrappedFieldLines } from './text.js'
 export { exitCodeOf, type Judgement, judge, type Verdict, verdictOf } from './verdict.js'

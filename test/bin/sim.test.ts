@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { withJunit } from '../../bin/commands/sim/junit.js'
-import { replayCommandOf } from '../../lib/workloads/index.js'
+import { replayCommandOf } from '../../lib/sim-command/workloads/index.js'
 import { skipUnlessLong } from '../long.js'
 import { registerSource, writeSystemFile } from '../user-actors/fixture-run-user-files.js'
 

@@ -5,7 +5,7 @@ import { type ApiGuarantee, ApiRecorder, type ApiViolation, apiGuarantees, check
 import { type ApiResult, type Resource, resources, statusError } from '../../lib/kubernetes/client/index.js'
 import { type ApiObject, applyMergePatch, cloneJson, type Json } from '../../lib/kubernetes/object/index.js'
 import { Heap, integerBelow, type Random, seededRandom } from '../../lib/runtime/std/index.js'
-import { UserScript, WatchScript } from '../../lib/workloads/index.js'
+import { UserScript, WatchScript } from '../../lib/sim-command/workloads/index.js'
 
 /** Maps each planted bug to the guarantee that it violates. */
 export const apiBugs = {

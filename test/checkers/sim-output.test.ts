@@ -2,10 +2,10 @@
 
 import t from 'tap'
 import { checkHistory, decodeHistory } from '../../lib/checkers/index.js'
-import { historyFiles } from '../../lib/seed-search/history-files.js'
+import { historyFiles } from '../../lib/sim-command/search/history-files.js'
+import { workloads } from '../../lib/sim-command/workloads/index.js'
 import { runSeed as runCluster } from '../../lib/simulation/node/cluster-seed.js'
 import { runSeed as runStore } from '../../lib/simulation/node/store-seed.js'
-import { workloads } from '../../lib/workloads/index.js'
 import { isLong, skipUnlessLong } from '../long.js'
 
 const seeds = isLong ? [1, 2, 3, 4] : [1]

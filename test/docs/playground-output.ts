@@ -6,11 +6,11 @@ import { ClusterHistory } from '../../lib/dashboard/cluster-history/index.js'
 import { Playground, readLink, SystemPlayground } from '../../lib/dashboard/playground/index.js'
 import { changeHistoryOf, explainScheduling, findAdjacentStep, formatMoment, Story } from '../../lib/dashboard/views/index.js'
 import { describeMessage } from '../../lib/dashboard/views/messages/message-descriptions.js'
+import { workloads } from '../../lib/sim-command/workloads/index.js'
 import { runSeed as runCluster } from '../../lib/simulation/node/cluster-seed.js'
 import { runSeed as runStore } from '../../lib/simulation/node/store-seed.js'
 import { loadSystem } from '../../lib/user-actors/index.js'
 import { compile, importCompiled } from '../../lib/user-actors/node/index.js'
-import { workloads } from '../../lib/workloads/index.js'
 import { playgroundActors } from '../dashboard/playground/fixture-cluster.js'
 
 const stepUs = 1_000_000

@@ -3,8 +3,8 @@
 import t from 'tap'
 import { liveFaultKinds } from '../../lib/chaos/runner/index.js'
 import { catalogue, catalogueNamesOf, readFaultNames } from '../../lib/faults/index.js'
+import { workloads } from '../../lib/sim-command/workloads/index.js'
 import { parseFaultsFlag } from '../../lib/user-actors/index.js'
-import { workloads } from '../../lib/workloads/index.js'
 
 const read = (text: string, supported: readonly string[]): string[] =>
   readFaultNames(text, { supported, unsupportedReason: name => `not ${name}` })

@@ -6,8 +6,8 @@ import { supervisorOf } from '../../actors/supervisor.js'
 import { apiserversOf, RuleCounter, ruleCounterAddress } from '../../lib/faults/index.js'
 import type { ApiRule } from '../../lib/kubernetes/apiserver/index.js'
 import { type Actor, type AnyActor, ask, type Flow, sleep } from '../../lib/runtime/actor/index.js'
+import { type ClusterActors, workloads } from '../../lib/sim-command/workloads/index.js'
 import { clusterActors } from '../../lib/simulation/node/cluster-seed.js'
-import { type ClusterActors, workloads } from '../../lib/workloads/index.js'
 import { skipUnlessLong } from '../long.js'
 
 const skip = skipUnlessLong

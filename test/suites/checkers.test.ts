@@ -1,3 +1,3 @@
 import { runSuite } from './suite.js'
 
-await runSuite(['checkers/', 'workloads/', 'chaos/', 'explore/'])
+await runSuite(['checkers/', 'chaos/', 'explore/'])

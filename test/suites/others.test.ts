@@ -3,17 +3,5 @@
 import { runSuite } from './suite.js'
 
 await runSuite([''], {
-  without: [
-    'containers/',
-    'io/',
-    'kubernetes/',
-    'dashboard/',
-    'checkers/',
-    'workloads/',
-    'chaos/',
-    'explore/',
-    'seed-search/',
-    'runtime/',
-    'store/'
-  ]
+  without: ['containers/', 'io/', 'kubernetes/', 'dashboard/', 'checkers/', 'chaos/', 'explore/', 'sim-command/', 'runtime/', 'store/']
 })

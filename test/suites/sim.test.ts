@@ -1,3 +1,3 @@
 import { runSuite } from './suite.js'
 
-await runSuite(['runtime/sim/', 'seed-search/'])
+await runSuite(['runtime/sim/', 'sim-command/'])

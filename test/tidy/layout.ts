@@ -27,9 +27,7 @@ const of = (layer: string, names: string): string[] => names.match(/\S+/g)?.map(
 /** The layers, from the bottom up. The rows of `layout` follow this order, so no layer imports a higher one. */
 export const layers: readonly string[] = [
   ...['runtime', 'io', 'store', 'kubernetes', 'containers', 'topology', 'faults'].map(name => `lib/${name}`),
-  ...['manifests', 'findings', 'junit', 'checkers', 'workloads', 'seed-search', 'chaos', 'user-actors', 'dashboard'].map(
-    name => `lib/${name}`
-  ),
+  ...['manifests', 'findings', 'checkers', 'sim-command', 'chaos', 'user-actors', 'dashboard'].map(name => `lib/${name}`),
   'actors',
   ...['simulation', 'cluster', 'testing', 'explore'].map(name => `lib/${name}`),
   ...['lib', 'bin', 'build', 'examples', 'bench', 'test']
@@ -305,12 +303,15 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/manifests/node': { imports: ['lib/runtime/std', ...of('kubernetes', 'feature-gates object'), 'lib/manifests'], node: true },
   'lib/findings': { imports: ['lib/runtime/std'] },
   'lib/findings/node': { imports: ['lib/runtime/std', 'lib/findings'], node: true },
-  'lib/junit': { imports: ['lib/runtime/std'] },
   'lib/checkers': { imports: [...base, 'lib/runtime/trace', ...of('store', 'storage mvcc'), ...api] },
-  'lib/workloads': {
+  'lib/sim-command/workloads': {
     imports: [...ports, 'lib/runtime/sim', 'lib/io/simulated', ...state, ...api, 'lib/kubernetes/client', 'lib/checkers']
   },
-  'lib/seed-search': { imports: [...base, 'lib/checkers', 'lib/workloads'], types: of('runtime', 'sim threads'), node: true },
+  'lib/sim-command/search': {
+    imports: [...base, 'lib/checkers', 'lib/sim-command/workloads'],
+    types: of('runtime', 'sim threads'),
+    node: true
+  },
   'lib/chaos/probe': {
     imports: [...base, 'lib/io/dns', ...of('kubernetes', 'kinds proxy')],
     types: ['lib/io/sockets', 'lib/kubernetes/kubelet']
@@ -328,7 +329,6 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('runtime', 'std'),
       ...of('kubernetes', 'feature-gates object yaml health client'),
       'lib/faults',
-      'lib/junit',
       'lib/checkers',
       'lib/chaos/probe',
       'lib/manifests',
@@ -342,7 +342,6 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/runtime/std',
       ...of('kubernetes', 'object yaml names network'),
       'lib/io/sockets',
-      'lib/junit',
       ...of('chaos', 'probe diagnosis experiment'),
       'lib/manifests',
       'lib/findings'
@@ -357,10 +356,9 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...api,
       ...of('kubernetes', 'health client'),
       'lib/faults',
-      'lib/junit',
       'lib/chaos/probe',
       'lib/checkers',
-      'lib/workloads',
+      'lib/sim-command/workloads',
       'lib/chaos/experiment',
       'lib/manifests',
       'lib/manifests/node',
@@ -444,7 +442,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('runtime', 'std trace'),
       'lib/faults',
       'lib/chaos/probe',
-      'lib/workloads',
+      'lib/sim-command/workloads',
       'lib/chaos/experiment',
       'lib/user-actors',
       ...of('dashboard', 'cluster-history actions stream playground views')
@@ -492,7 +490,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/io/resources/node',
       'lib/faults/sim',
       'lib/chaos/probe',
-      'lib/workloads',
+      'lib/sim-command/workloads',
       'lib/chaos/experiment',
       'lib/user-actors',
       ...of('user-actors', 'fault-steps search'),
@@ -509,7 +507,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [
       'lib/runtime/trace',
       'lib/kubernetes/controllers',
-      'lib/workloads',
+      'lib/sim-command/workloads',
       'lib/chaos/experiment',
       'lib/user-actors',
       ...of('dashboard', 'cluster-history playground'),
@@ -571,7 +569,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     node: true
   },
   'lib/explore/analysis': {
-    imports: ['lib/runtime/std', 'lib/runtime/trace', 'lib/junit', 'lib/kubernetes/object', 'lib/findings'],
+    imports: ['lib/runtime/std', 'lib/runtime/trace', 'lib/kubernetes/object', 'lib/findings'],
     types: of('kubernetes', 'apiserver kinds')
   },
   'lib/explore/runner': {
@@ -607,13 +605,12 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/io/namespace/node',
       ...of('containers', 'images registry image-store image-store/node'),
       'lib/faults',
-      'lib/junit',
       'lib/chaos/probe',
       'lib/checkers',
-      'lib/workloads',
+      'lib/sim-command/workloads',
       ...of('chaos', 'experiment scenarios'),
       'lib/explore/analysis',
-      'lib/seed-search',
+      'lib/sim-command/search',
       'lib/chaos/runner',
       'lib/user-actors',
       ...of('user-actors', 'node controller threads fault-steps search'),

@@ -6,7 +6,8 @@
 
 import { formatDuration } from '../../../lib/runtime/std/index.js'
 import type { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
-import { type SearchProgress, type SeedBatch, searchSeeds } from '../../../lib/seed-search/index.js'
+import { type SearchProgress, type SeedBatch, searchSeeds } from '../../../lib/sim-command/search/index.js'
+import type { SimCase } from '../../../lib/sim-command/workloads/index.js'
 import {
   type GuidedSearchResult,
   guidedSearch,
@@ -17,7 +18,6 @@ import {
 import { formatSteps } from '../../../lib/user-actors/fault-steps/index.js'
 import { actorRulesGuarantee, type LoadedSystem } from '../../../lib/user-actors/index.js'
 import { computeSearchBounds, type FailingRun } from '../../../lib/user-actors/search/index.js'
-import type { SimCase } from '../../../lib/workloads/index.js'
 import type { Progress } from '../../progress.js'
 import { replayCommandsOf, type SystemFailureReport, type SystemSearchResult } from './user-actors-summary.js'
 

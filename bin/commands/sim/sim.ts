@@ -17,8 +17,7 @@ import {
   searchWorkloads,
   shrinkWorkloadFailure,
   writeFailureFiles
-} from '../../../lib/seed-search/index.js'
-import { seedModuleUrlOf, seedPoolUrl } from '../../../lib/simulation/node/index.js'
+} from '../../../lib/sim-command/search/index.js'
 import {
   isFailing,
   isWorkload,
@@ -27,7 +26,8 @@ import {
   replayCommandOf,
   type WorkloadName,
   workloads
-} from '../../../lib/workloads/index.js'
+} from '../../../lib/sim-command/workloads/index.js'
+import { seedModuleUrlOf, seedPoolUrl } from '../../../lib/simulation/node/index.js'
 import { TraceFile } from '../../format/trace-file.js'
 import { write } from '../../output.js'
 import { Progress } from '../../progress.js'

@@ -13,8 +13,15 @@ import {
   type SearchResult,
   type ShrinkResult,
   shareOf
-} from '../../../lib/seed-search/index.js'
-import { isFailing, replayCommandOf, type SeedResponse, type SimCase, type WorkloadName, workloads } from '../../../lib/workloads/index.js'
+} from '../../../lib/sim-command/search/index.js'
+import {
+  isFailing,
+  replayCommandOf,
+  type SeedResponse,
+  type SimCase,
+  type WorkloadName,
+  workloads
+} from '../../../lib/sim-command/workloads/index.js'
 import { formatTable } from '../../format/table.js'
 
 const strikesShownMax = 40

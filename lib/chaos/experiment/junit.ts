@@ -1,6 +1,6 @@
 // Formats an experiment's report as JUnit XML, with one test case per check. Warnings are the suite's output.
 
-import { formatJunitXml, type TestCase } from '../../junit/index.js'
+import { formatJunitXml, type TestCase } from '../../findings/index.js'
 import type { ExperimentCheck, ExperimentReport } from './report.js'
 
 export function formatJunitReport({ file, question, tookMs, checks, warnings, errors }: ExperimentReport): string {

@@ -6,7 +6,7 @@ import { ApiRecorder, type ApiViolation, checkApi } from '../../checkers/index.j
 import { type Resource, resourcePath, resources } from '../../kubernetes/client/index.js'
 import type { ApiList } from '../../kubernetes/object/index.js'
 import { firstLines, forkSeed, type Random, seededRandom } from '../../runtime/std/index.js'
-import { type ClusterState, findConvergenceProblems, tierLabel, tiers, UserScript, WatchScript } from '../../workloads/index.js'
+import { type ClusterState, findConvergenceProblems, tierLabel, tiers, UserScript, WatchScript } from '../../sim-command/workloads/index.js'
 import { ApiConnection, type HttpProtocol } from './api-connection.js'
 import type { AdminCredentials } from './credentials.js'
 

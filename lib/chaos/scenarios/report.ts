@@ -1,7 +1,16 @@
 // Combines the reports of the standard scenarios into one, as `-o json` prints it, as text and as JUnit XML.
 
-import { acceptedLines, type Finding, findingsText, type Judgement, judge, mergeFindings, type Verdict } from '../../findings/index.js'
-import { formatJunitXml, type TestCase } from '../../junit/index.js'
+import {
+  acceptedLines,
+  type Finding,
+  findingsText,
+  formatJunitXml,
+  type Judgement,
+  judge,
+  mergeFindings,
+  type TestCase,
+  type Verdict
+} from '../../findings/index.js'
 import { firstNames, formatCount, formatDuration, toPrintable, wrapText } from '../../runtime/std/index.js'
 import type { DiagnosedCause } from '../diagnosis/index.js'
 import { causeFinding, type JudgedReport, type JudgeOptions, workloadRemarks } from '../experiment/index.js'

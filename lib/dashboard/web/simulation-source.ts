@@ -1,6 +1,6 @@
 // A source that runs a simulation in the tab, as the URL describes it: the playground's cluster, a user's system or a `kabuki sim` run.
 
-import { replayCommandOf, type SimCase } from '../../workloads/index.js'
+import { replayCommandOf, type SimCase } from '../../sim-command/workloads/index.js'
 import type { Action } from '../actions/index.js'
 import type { FromWorld, ToSim, ToWorld } from '../playground/index.js'
 import {

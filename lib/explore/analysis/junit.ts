@@ -1,6 +1,6 @@
 // Formats a report as JUnit XML. Each finding is one failing test case, however many plans showed it, and each plan is a test case too.
 
-import { formatJunitXml, type TestCase } from '../../junit/index.js'
+import { formatJunitXml, type TestCase } from '../../findings/index.js'
 import type { Report, ReportedFinding, ReportedPlan } from './report.js'
 import { findingLines, formatReportText } from './report-text.js'
 

@@ -10,8 +10,14 @@ import type { SimulatedClusterSpec } from '../../faults/sim/index.js'
 import { readResource } from '../../io/resources/node/port.js'
 import { selectControllers } from '../../kubernetes/controllers/index.js'
 import { kubernetesVersions, versionedResourceName } from '../../kubernetes/feature-gates/index.js'
+import {
+  type ClusterActors,
+  type RunListener,
+  runSeedRequest,
+  type SeedRequest,
+  type SeedResponse
+} from '../../sim-command/workloads/index.js'
 import { buildTopology, defaultClusterConfig, simulatedEnvironment } from '../../topology/index.js'
-import { type ClusterActors, type RunListener, runSeedRequest, type SeedRequest, type SeedResponse } from '../../workloads/index.js'
 import { wireCopy } from './copy-message-through-codec.js'
 import { schemasUrl } from './module-urls.js'
 

@@ -4,6 +4,7 @@
 // plan N - `lagRuns`. The search therefore finds and reports the same run on any number of cores.
 
 import type { SeedPool } from '../../runtime/threads/seed-pool.js'
+import type { RunOptions } from '../../sim-command/workloads/index.js'
 import {
   type FailingRun,
   type PlanResult,
@@ -13,7 +14,6 @@ import {
   Shrinker,
   toFailingRun
 } from '../../user-actors/search/index.js'
-import type { RunOptions } from '../../workloads/index.js'
 import type { HandlerCoverage } from './system-seed.js'
 
 export interface GuidedSearchOptions {

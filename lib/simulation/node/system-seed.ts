@@ -3,10 +3,10 @@
 
 import { supervisorOf } from '../../../actors/supervisor.js'
 import type { LogRecord } from '../../runtime/sim/index.js'
+import type { RunListener, RunOptions, RunVerdict } from '../../sim-command/workloads/index.js'
 import { parseSteps, type StoryLine } from '../../user-actors/fault-steps/index.js'
 import { type CompiledModule, loadSystem, type RunFailure, type Strike, simulate } from '../../user-actors/index.js'
 import { createPlanRunner, type PlanResult, type SearchPlan } from '../../user-actors/search/index.js'
-import type { RunListener, RunOptions, RunVerdict } from '../../workloads/index.js'
 import { TurnWatchdog } from './abort-stuck-handler.js'
 
 export interface HandlerCoverage {

@@ -13,7 +13,7 @@ import {
   type WorkloadActors,
   type WorkloadName,
   workloads
-} from '../../workloads/index.js'
+} from '../../sim-command/workloads/index.js'
 import { loadClusterActors, machinesOf } from './cluster-actors.js'
 
 const scope = self as unknown as WorkerScope<ToSim, FromWorld>
