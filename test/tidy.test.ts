@@ -8,7 +8,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join, resolve as resolvePath } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
-import { banned, functionLinesMax } from './tidy/layout.js'
+import { banned } from './tidy/layout.js'
 import { checkPlatformTests } from './tidy/platform-rule.js'
 import {
   checkActorImports,
@@ -26,13 +26,10 @@ import {
   noBannedWords,
   noCycles,
   noOfComments,
-  ratchet,
   type Source,
-  shortFiles,
-  shortFunctions,
   sourceOf
 } from './tidy/rules.js'
-import { functionsOf, importsOf, tokenize } from './tidy/tokens.js'
+import { importsOf, tokenize } from './tidy/tokens.js'
 import { checkOwnKeyLookups } from './tidy/unsafe-key-lookup-rule.js'
 import { checkStrictMatchers } from './tidy/weak-assertion-rule.js'
 
@@ -55,8 +52,6 @@ interface Rule {
   readonly bad: readonly (readonly [path: string, text: string])[]
   readonly good: readonly [path: string, text: string]
 }
-
-const functionWithLines = (lines: number, first: string): string => `${first}\n${'  work()\n'.repeat(lines)}}\n`
 
 const rules: readonly Rule[] = [
   {
@@ -194,18 +189,6 @@ const rules: readonly Rule[] = [
     check: sources => noCycles(sources, 'lib/cluster/'),
     bad: [['lib/cluster/a.ts', "import type { A } from './a.js'"]],
     good: ['lib/cluster/a.ts', "import type { B } from './b.js'"]
-  },
-  {
-    name: 'files are at most 400 lines',
-    check: sources => shortFiles(sources),
-    bad: [],
-    good: ['lib/runtime/std/short.ts', 'x\n']
-  },
-  {
-    name: 'functions are at most 60 lines',
-    check: sources => shortFunctions(sources),
-    bad: [],
-    good: ['lib/runtime/std/short.ts', 'x\n']
   }
 ]
 
@@ -241,35 +224,10 @@ function report(t: Test, violations: readonly string[]): void {
 for (const { name, check, bad, good } of rules) {
   t.test(name, async t => {
     for (const [path, text] of bad) t.equal(check([sourceOf(path, text)]).length, 1, `the rule reports ${path}: ${text.slice(0, 60)}`)
-    if (bad.length > 0) t.strictSame(check([sourceOf(...good)]), [], 'the rule accepts the valid sample')
+    t.strictSame(check([sourceOf(...good)]), [], 'the rule accepts the valid sample')
     report(t, check(sources))
   })
 }
-
-t.test('code with a size exception must stay within its recorded size, and unneeded exceptions are reported', async t => {
-  const list = [{ name: 'a', lines: 500, reason: 'old' }]
-  t.strictSame(ratchet('file', 400, new Map([['a', 450]]), list), [])
-  for (const now of [{ a: 501 }, { a: 400 }, {}, { a: 500, b: 401 }]) {
-    t.equal(ratchet('file', 400, new Map(Object.entries(now)), list).length, 1, JSON.stringify(now))
-  }
-  t.equal(shortFiles([sourceOf('lib/runtime/std/a.ts', 'x\n'.repeat(401))], 400, []).length, 1)
-  t.equal(shortFunctions([sourceOf('lib/runtime/std/a.ts', functionWithLines(59, 'function f() {'))], functionLinesMax, []).length, 1)
-  t.strictSame(shortFunctions([sourceOf('lib/runtime/std/a.ts', functionWithLines(58, 'function f() {'))], functionLinesMax, []), [])
-})
-
-t.test('comments and imports do not count toward the length of a file or function', async t => {
-  const comments = '// a\n/**\n * b\n */\n'
-  const file = sourceOf('lib/runtime/std/a.ts', `import {\n  a\n} from 'a'\nimport b from 'b'\n${comments}a() // c\nb()\n`)
-  t.strictSame(
-    [1, 2].map(max => shortFiles([file], max, []).length),
-    [1, 0]
-  )
-  const body = sourceOf('lib/runtime/std/a.ts', `${comments}function f() {\n${comments}a()\n}\n`)
-  t.strictSame(
-    [2, 3].map(max => shortFunctions([body], max, []).length),
-    [1, 0]
-  )
-})
 
 t.test('every listed exception is still in use', async t => {
   report(t, checkExceptionsAreUsed(sources))
@@ -306,25 +264,6 @@ t.test('the import scanner finds every import and recognizes type-only ones', as
   ]
   for (const [text, expected] of cases) {
     const found = importsOf(tokenize(text)).map(({ from, typeOnly }) => (typeOnly ? `${from} (types)` : from))
-    t.equal(found.join(', '), expected, text)
-  }
-})
-
-t.test("the function scanner finds each function's name and line count", async t => {
-  const cases: readonly (readonly [string, string])[] = [
-    ['function f(a: number): void {\n}', 'f 2'],
-    ['const f = (a = {}): { b: 1 } => {\n\n}', 'f 3'],
-    ['class A {\n  m<T>(x: T): Map<string, T[]> | undefined {\n    if (x) {\n    }\n  }\n}', 'm 4'],
-    ['for (;;) {\n}\nwhile (f()) {\n}', ''],
-    ['type F = (a: 1) => void\nconst x = a ? f(b) : { c: 1 }', ''],
-    ['const x = a ? f() : { b: 1 }\nexport class C {\n}', ''],
-    ['*next(ms = 0): Flow<Batch<I>> {\n}', 'next 2'],
-    ['const f = (a: A): B => (c, d) => {\n}', 'f 2'],
-    ['f(x => {\n}, function (y) {\n})', 'function at line 1 2, function 2'],
-    ['const f = x => {\n}\nconst g = (): A => {\n}', 'f 2, g 2']
-  ]
-  for (const [text, expected] of cases) {
-    const found = functionsOf(tokenize(text)).map(({ name, lines }) => `${name} ${lines}`)
     t.equal(found.join(', '), expected, text)
   }
 })

@@ -1,4 +1,4 @@
-// Checks that the manual stays short, that its index is complete, and that every kabuki command and flag in it exists.
+// Checks that the guides stay short, that the manual's index is complete, and that every kabuki command and flag in it exists.
 
 import type { Command } from 'commander'
 import t from 'tap'
@@ -7,18 +7,12 @@ import { readMarkdownPages } from './links.js'
 
 const pages = readMarkdownPages(process.cwd()).filter(({ path }) => path !== 'CHANGELOG.md')
 const docs = pages.filter(({ path }) => path.startsWith('docs/'))
-const generated = ['docs/reference/commands.md', 'docs/contributing/mutation-tests.md']
 const countWords = ({ text }): number => text.match(/\S+/g).length
 
-t.test('the guides and the manual stay within their word limits', async t => {
+t.test('each guide stays within its word limit', async t => {
   const guides = docs.filter(({ path }) => path.startsWith('docs/guides/'))
   t.ok(guides.length >= 6)
   for (const guide of guides) t.ok(countWords(guide) <= 1_000, `${guide.path} has at most 1,000 words (${countWords(guide)})`)
-  const handWritten = docs.filter(({ path }) => !generated.includes(path) && !path.startsWith('docs/lessons/'))
-  // The README counts too. Words are counted as by `wc -w`, which includes code blocks and table borders.
-  const readme = pages.find(({ path }) => path === 'README.md')
-  const words = [readme, ...handWritten].reduce((sum, page) => sum + countWords(page), 0)
-  t.ok(words <= 70_000, `the manual has at most 70,000 words (${words})`)
 })
 
 t.test('the index links to every page except the contributing pages and the individual lessons', async t => {

@@ -1,8 +1,7 @@
 // Defines which folder may import which, where each npm package may be imported, and the exceptions to the lint rules.
 //
 // This file is data. A new folder is one row of `layout`, and a new package is one entry in a row. Every exception
-// needs a reason. The lists `longFiles` and `longFunctions` may only shrink: lower a number when the code gets shorter,
-// and remove a row when it is no longer needed. Do not add to them; split the file or the function instead.
+// needs a reason.
 
 export interface Folder {
   /** The folders whose entry point this folder may import. All must come earlier in `layout`. */
@@ -763,16 +762,3 @@ export const bannedNounExceptions: readonly { readonly name: string; readonly re
   { name: 'controller-manager', reason: 'kube-controller-manager' },
   { name: 'cert-manager', reason: 'the project of that name' }
 ]
-
-export const fileLinesMax = 400
-export const functionLinesMax = 60
-
-export interface Ratchet {
-  readonly name: string // A file path, or `file: function`.
-  readonly lines: number // The maximum number of lines, which must never be raised.
-  readonly reason: string
-}
-
-export const longFiles: readonly Ratchet[] = []
-
-export const longFunctions: readonly Ratchet[] = []

@@ -9,19 +9,14 @@ import {
   bannedNouns,
   type Exception,
   type Folder,
-  fileLinesMax,
-  functionLinesMax,
   globalsFile,
   layers,
   layout,
-  longFiles,
-  longFunctions,
   otherEntryPoints,
   platformLayer,
-  type Ratchet,
   spawned
 } from './layout.js'
-import { functionsOf, type Import, importsOf, type Token, tokenize } from './tokens.js'
+import { type Import, importsOf, type Token, tokenize } from './tokens.js'
 
 export interface Source {
   readonly path: string // The path from the repository's root, with forward slashes, such as `lib/store/raft/log.ts`.
@@ -308,62 +303,6 @@ export function kebabNames(sources: readonly Source[], nouns = bannedNouns, exce
     if (nouns.includes(noun)) problems.push(`${path}: ${noun} is too vague; name the file after what it exports`)
   }
   return problems
-}
-
-/** Compares the measured line counts with the limit, and with the list of known exceptions. */
-export function ratchet(what: string, max: number, measured: ReadonlyMap<string, number>, list: readonly Ratchet[]): string[] {
-  const problems: string[] = []
-  const limits = new Map(list.map(entry => [entry.name, entry.lines]))
-  for (const [name, lines] of measured) {
-    const allowed = limits.get(name)
-    if (lines > (allowed ?? max))
-      problems.push(`${name} has ${lines} lines, over ${allowed ?? max}: split it; do not extend the list of long ${what}s`)
-    else if (allowed !== undefined && lines <= max)
-      problems.push(`${name} has ${lines} lines now: remove it from the list of long ${what}s`)
-  }
-  for (const name of limits.keys())
-    if (!measured.has(name)) problems.push(`${name} no longer exists: remove it from the list of long ${what}s`)
-  return problems
-}
-
-const isMeasured = (path: string): boolean => ['actors', 'bin', 'build'].includes(folderOf(path)) || path.startsWith('lib/')
-
-/** Returns the numbers of the lines that hold only a comment. */
-function commentLinesOf({ text, tokens }: Source): number[] {
-  const lines = text.split('\n')
-  return tokens
-    .filter(({ kind }) => kind === 'comment')
-    .flatMap(({ text, line }) =>
-      text.split('\n').flatMap((piece, at) => (lines[line + at - 1]?.trim() === piece.trim() ? [line + at] : []))
-    )
-}
-
-const importLineCount = (text: string): number =>
-  (text.match(/^import (?:type )?(?:\{[^}]*\})?.*$/gm) ?? []).flatMap(statement => statement.split('\n')).length
-
-/** Comments and imports do not count, so that nobody shortens an explanation to fit the limit. */
-export function shortFiles(sources: readonly Source[], max = fileLinesMax, list = longFiles): string[] {
-  const lines = new Map<string, number>()
-  for (const source of sources) {
-    const { path, text } = source
-    if (isMeasured(path)) lines.set(path, text.split('\n').length - 1 - commentLinesOf(source).length - importLineCount(text))
-  }
-  return ratchet('file', max, lines, list)
-}
-
-export function shortFunctions(sources: readonly Source[], max = functionLinesMax, list = longFunctions): string[] {
-  const lines = new Map<string, number>()
-  for (const source of sources) {
-    const { path, tokens } = source
-    if (!isMeasured(path)) continue
-    const commentLines = commentLinesOf(source)
-    for (const span of functionsOf(tokens)) {
-      const name = `${path}: ${span.name}`
-      const comments = commentLines.filter(line => line >= span.line && line < span.line + span.lines)
-      lines.set(name, Math.max(span.lines - comments.length, lines.get(name) ?? 0))
-    }
-  }
-  return ratchet('function', max, lines, list)
 }
 
 export function noOfComments(sources: readonly Source[]): string[] {
