@@ -28,7 +28,7 @@ const releasesDir = fileURLToPath(new URL('../../../test/e2e/released/', import.
 const read = (file: string): Buffer => readFileSync(path.join(releasesDir, file))
 const readList = (file: string): string[] => read(file).toString().trim().split(/[,\n]/)
 /** The releases whose fixtures also list the fields of `kabuki status` and the exports of `kabuki/actors`. */
-const recentReleases = ['9facf667', '45ac9b6c', '6d35497b8', 'b85b10cfb'] as const
+const recentReleases = ['9facf667', '45ac9b6c', '6d35497b8', '24a4cc5bf'] as const
 const laterReleases = ['f9b3146d', ...recentReleases] as const
 const longTestOptions = { timeout: 300_000, skip: skipUnlessLong }
 const baseExports =
@@ -282,7 +282,7 @@ const traceCounts = {
   '9facf667': { actor: 674, object: 539, load: 1284, note: 14 },
   '45ac9b6c': { actor: 114, object: 312, watch: 133, load: 79, note: 9 },
   '6d35497b8': { actor: 151, object: 328, watch: 134, load: 181, note: 9 },
-  b85b10cfb: { actor: 119, object: 314, watch: 134, load: 99, note: 8, message: 3882 }
+  '24a4cc5bf': { actor: 175, object: 333, watch: 135, load: 215, note: 10, message: 4767 }
 }
 
 for (const release of laterReleases) {
