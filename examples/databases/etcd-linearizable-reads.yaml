@@ -1,4 +1,4 @@
-# Run `sh image.sh | npx kabuki image load` once, and then `npx kabuki chaos run etcd-linearizable-reads.yaml`.
+# Run `sh image.sh | npx --no-install kabuki image load` once, and then `npx --no-install kabuki chaos run etcd-linearizable-reads.yaml`.
 question: Are etcd's default reads up to date during a partition?
 answer: Yes. A member that cannot reach a majority does not respond to them.
 cluster: { runtime: runc, nodes: 3, stores: 1 }

@@ -1,4 +1,4 @@
-# Run `sh image.sh | npx kabuki image load` once, and then `npx kabuki chaos run etcd-partition.yaml`.
+# Run `sh image.sh | npx --no-install kabuki image load` once, and then `npx --no-install kabuki chaos run etcd-partition.yaml`.
 question: Does etcd keep acknowledged writes when its leader is partitioned?
 answer: Yes. A leader acknowledges a write only after a majority has stored it.
 cluster: { runtime: runc, nodes: 3, stores: 1 }

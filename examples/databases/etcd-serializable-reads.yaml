@@ -1,5 +1,5 @@
 # This experiment fails. The partitioned member responds from its own, stale copy.
-# Run `sh image.sh | npx kabuki image load` once, and then `npx kabuki chaos run etcd-serializable-reads.yaml`.
+# Run `sh image.sh | npx --no-install kabuki image load` once, and then `npx --no-install kabuki chaos run etcd-serializable-reads.yaml`.
 question: Are etcd's serializable reads up to date during a partition?
 cluster: { runtime: runc, nodes: 3, stores: 1 }
 manifests: [manifests/etcd.yaml]

@@ -1,5 +1,5 @@
 # This experiment fails. The log is flushed every 200ms, so it takes several power losses to be likely to lose a commit.
-# Run `sh image.sh | npx kabuki image load` once, and then `npx kabuki chaos run postgres-async-commit.yaml`.
+# Run `sh image.sh | npx --no-install kabuki image load` once, and then `npx --no-install kabuki chaos run postgres-async-commit.yaml`.
 question: Does PostgreSQL with synchronous_commit=off keep its commits at a power loss?
 cluster: { runtime: runc, nodes: 2, stores: 1 }
 manifests:

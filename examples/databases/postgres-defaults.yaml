@@ -1,4 +1,4 @@
-# Run `sh image.sh | npx kabuki image load` once, and then `npx kabuki chaos run postgres-defaults.yaml`.
+# Run `sh image.sh | npx --no-install kabuki image load` once, and then `npx --no-install kabuki chaos run postgres-defaults.yaml`.
 question: Does PostgreSQL with its defaults keep its commits at a power loss?
 answer: Yes. It syncs its log before it acknowledges a commit.
 cluster: { runtime: runc, nodes: 2, stores: 1 }

@@ -1,4 +1,4 @@
-# Run `sh image.sh | npx kabuki image load` once, and then `npx kabuki chaos run redis-appendfsync-always.yaml`.
+# Run `sh image.sh | npx --no-install kabuki image load` once, and then `npx --no-install kabuki chaos run redis-appendfsync-always.yaml`.
 question: Does Redis with appendfsync always keep acknowledged writes at a power loss?
 answer: Yes. It syncs its log before it responds.
 cluster: { runtime: runc, nodes: 2, stores: 1 }

@@ -1,5 +1,5 @@
 # This experiment fails. Redis leaves its log in the page cache, which a power loss erases.
-# Run `sh image.sh | npx kabuki image load` once, and then `npx kabuki chaos run redis-appendfsync-no.yaml`.
+# Run `sh image.sh | npx --no-install kabuki image load` once, and then `npx --no-install kabuki chaos run redis-appendfsync-no.yaml`.
 question: Does Redis with appendfsync no keep acknowledged writes at a power loss?
 cluster: { runtime: runc, nodes: 2, stores: 1 }
 manifests:

@@ -1,4 +1,4 @@
-# Run `sh image.sh | npx kabuki image load` once, and then `npx kabuki chaos run redis-long-lived-clients.yaml`.
+# Run `sh image.sh | npx --no-install kabuki image load` once, and then `npx --no-install kabuki chaos run redis-long-lived-clients.yaml`.
 # For the client in Node, use an image with Node, `files: [clients/client.mjs]` and `client: node client.mjs`.
 question: Do clients that keep their connections see any anomaly when Redis loses power?
 answer: No. With appendfsync always, every read returns each acknowledged write exactly once.

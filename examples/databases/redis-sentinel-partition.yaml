@@ -1,5 +1,5 @@
 # This experiment fails. The old primary keeps accepting writes, and discards them when it rejoins.
-# Run `sh image.sh | npx kabuki image load` once, and then `npx kabuki chaos run redis-sentinel-partition.yaml`.
+# Run `sh image.sh | npx --no-install kabuki image load` once, and then `npx --no-install kabuki chaos run redis-sentinel-partition.yaml`.
 question: Does Redis Sentinel keep acknowledged writes when its primary is partitioned?
 cluster: { runtime: runc, nodes: 3, stores: 1 }
 manifests: [manifests/redis-sentinel.yaml]

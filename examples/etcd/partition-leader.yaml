@@ -1,9 +1,9 @@
 # Run these commands in this directory, with kubectl on the PATH:
 #
-#   sh image.sh | npx kabuki image load
-#   npx kabuki up --runtime runc --nodes 4 --detach
-#   npx kabuki chaos run partition-leader.yaml
-#   npx kabuki down
+#   sh image.sh | npx --no-install kabuki image load
+#   npx --no-install kabuki up --runtime runc --nodes 4 --detach
+#   npx --no-install kabuki chaos run partition-leader.yaml
+#   npx --no-install kabuki down
 question: The leader of a real etcd is partitioned. What happens to clients with and without a timeout?
 answer: >-
   The other two members elect a leader, but the Service keeps sending some connections to
