@@ -3,8 +3,6 @@
 // A test file belongs to test:long if it imports `long.ts`, directly or through a helper. It runs in the first part that matches its path.
 // The last part matches everything, so no file can be left out.
 
-import { readFileSync } from 'node:fs'
-
 interface Part {
   readonly name: string
   readonly files: RegExp
@@ -53,21 +51,3 @@ export const parts: readonly Part[] = [
 ]
 
 export const partOf = (file: string): Part => parts.find(({ files }) => files.test(file)) as Part
-
-const root = new URL('./', import.meta.url)
-
-export const hasLongTests = (file: string): boolean => importsOf(file).has(new URL('long.js', root).href)
-export const hasOnlyLongTests = (file: string): boolean => importsOf(file).has(new URL('long-only.js', root).href)
-export const hasRootTests = (file: string): boolean => importsOf(file).has(new URL('root.js', root).href)
-export const usesClusterHarness = (file: string): boolean => importsOf(file).has(new URL('e2e/cli-cluster-harness.js', root).href)
-
-/** Returns the URLs of the helpers that a test file imports, directly or not. `file` is the compiled file's path below `test`. */
-function importsOf(file: string): Set<string> {
-  const reached = new Set([new URL(file, root).href])
-  for (const url of reached)
-    for (const [, path] of readFileSync(new URL(url), 'utf8').matchAll(/^import .*['"](\.[^'"]+\.js)['"]/gm)) {
-      const { href } = new URL(path, url)
-      if (href.startsWith(root.href)) reached.add(href)
-    }
-  return reached
-}

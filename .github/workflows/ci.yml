@@ -9,6 +9,11 @@ on:
 permissions:
   contents: read
 
+# Unlike the default shell, this one fails if any command of a pipe fails.
+defaults:
+  run:
+    shell: bash
+
 concurrency:
   group: ci-${{ github.ref }}
   cancel-in-progress: true
@@ -21,6 +26,9 @@ jobs:
       fail-fast: false
       matrix:
         node: [20, 22, 24, 26]
+    env:
+      # The step with --root runs the tests that need these.
+      KABUKI_MAY_SKIP: needs root|/dev/fuse|NO CGROUP
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
@@ -30,10 +38,8 @@ jobs:
         run: npm install --global npm@latest
       - run: npm run lint
       - run: npm test
-        env:
-          # The next step runs the tests that need these.
-          KABUKI_MAY_SKIP: needs root|/dev/fuse|NO CGROUP
-      - run: sudo -E env "PATH=$PATH" npm test -- --root
+      - run: npm run test:slow
+      - run: sudo -E env "PATH=$PATH" KABUKI_MAY_SKIP= npm test -- --root
       - run: node dist/bundle/kabuki.js sim --workload all --seeds 20 -o json | grep traceHash > hashes-${{ matrix.node }}.txt
       - uses: actions/upload-artifact@v4
         with:
@@ -56,6 +62,10 @@ jobs:
       fail-fast: false
       matrix:
         os: [windows-latest, macos-latest]
+    # Git's bash would put Unix tools on the PATH, which a Windows user does not have.
+    defaults:
+      run:
+        shell: pwsh
     env:
       # The Linux jobs run the tests that need these.
       KABUKI_MAY_SKIP: ETCD|PROMETHEUS|^needs zsh$
@@ -76,6 +86,7 @@ jobs:
         shell: bash
       - run: npm run lint
       - run: npm test
+      - run: npm run test:slow
 
   same:
     needs: test

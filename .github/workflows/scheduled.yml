@@ -9,6 +9,11 @@ on:
 permissions:
   contents: read
 
+# Unlike the default shell, this one fails if any command of a pipe fails.
+defaults:
+  run:
+    shell: bash
+
 jobs:
   parts:
     runs-on: ubuntu-24.04
@@ -19,7 +24,9 @@ jobs:
       - uses: ./.github/actions/setup
       - run: npm run build
       - id: list
-        run: echo "names=$(node dist/test/release/long-tests.js --parts)" >> "$GITHUB_OUTPUT"
+        run: |
+          names="$(node dist/test/release/long-tests.js --parts)"
+          echo "names=$names" >> "$GITHUB_OUTPUT"
 
   long:
     needs: parts

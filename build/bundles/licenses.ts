@@ -8,8 +8,8 @@ import { checkout } from '../paths.js'
 const licenseFile = /^(licen[cs]e|copying|notice)/i
 /** These packages have bundled their dependencies themselves, so esbuild does not see those. */
 const prebundled = ['just-bash']
-/** `overrides` puts this package in place of the dependencies that kabuki neither runs nor ships. */
-const placeholder = 'empty-npm-package'
+/** This package (build/stubs) takes the place of the dependencies that kabuki neither runs nor ships. */
+const placeholder = 'kabuki-empty-stub'
 /** The build extracts API descriptions and protocol definitions from these packages (build/schemas). */
 const schemaSources = ['node_modules/@kubernetes/client-node', 'node_modules/etcd3']
 const upstreamNotices = [

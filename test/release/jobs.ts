@@ -4,14 +4,14 @@ import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { missingClient } from '../../build/kubectl-helm-binaries.js'
 import { kubernetesVersions } from '../../lib/kubernetes/feature-gates/index.js'
-import { hasLongTests, partOf, parts, usesClusterHarness } from '../parts.js'
-import { findTestFiles } from '../test-files.js'
+import { partOf, parts } from '../parts.js'
+import { findTestFiles, hasLongTests, usesClusterHarness } from '../runner/test-files.js'
 import { type Job, timeoutMsOf } from './run-jobs.js'
 
 const node = process.execPath
 const tools = join(process.env.KABUKI_TEST_TOOLS ?? '/opt/kabuki-test-tools', 'bin')
 const prometheus = join(tools, 'prometheus')
-const longFiles = findTestFiles([''], ['suites/']).filter(hasLongTests)
+const longFiles = findTestFiles().filter(hasLongTests)
 const noKubectl = missingClient('kubectl')
 const longVariables = { KABUKI_LONG: '1', PATH: tools + delimiter + process.env.PATH }
 
@@ -21,7 +21,7 @@ export const longJobs: readonly Job[] = parts.flatMap(part =>
     .map(file => ({
       part: part.name,
       name: file.replace('.test.js', ''),
-      command: [node, '.ci/report.mjs', `dist/test/${file}`],
+      command: [node, 'dist/test/runner/main.js', file],
       variables: { ...longVariables, TAP_TIMEOUT: String(timeoutMsOf(part) / 1000) },
       missing: usesClusterHarness(file) && noKubectl,
       isBackground: part.isBackground,

@@ -1,17 +1,23 @@
 // Tests the release check's results with small jobs that go through the real TAP reporter.
 
-import { readFileSync, writeFileSync } from 'node:fs'
+import '../slow.js'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { runRecorded } from './recorded-run.js'
-import { formatTable, resultOf } from './results.js'
+import { attemptsOn, formatTable, resultOf } from './results.js'
 
-const job = (name: string, script: string, more = {}) => ({
-  part: name,
-  name,
-  command: [process.execPath, '.ci/report.mjs', '-e', script],
-  variables: { CI: '' },
-  ...more
-})
+const runner = fileURLToPath(new URL('../runner/main.js', import.meta.url))
+const scripts = mkdtempSync(join(tmpdir(), 'kabuki-jobs-'))
+t.teardown(() => rmSync(scripts, { recursive: true }))
+
+function job(name: string, script: string, more = {}) {
+  const file = join(scripts, `${name}.cjs`)
+  writeFileSync(file, `const fs = require('node:fs'); ${script}`)
+  return { part: name, name, command: [process.execPath, runner, file], variables: { CI: '' }, ...more }
+}
 const prints = (line: string) => `console.log('${line}\\n# { total: 1 }');`
 const print = () => {}
 
@@ -44,6 +50,31 @@ t.test('a second run repeats only what has not passed, and still reports the fai
   const attempts = await runRecorded(jobs, { folder, print })
   t.equal(readFileSync(runs, 'utf8'), 'x')
   t.match(formatTable(jobs, attempts), /^flaky +passed .*^flaky failed before it passed/ms)
+})
+
+t.test('a pass is kept across commits until its part is repeated, and the table names its commit', async t => {
+  const folder = t.testdir()
+  const first = { commit: 'aaa', source: 'a', node: '24.0.0' }
+  const second = { commit: 'bbb', source: 'b', node: '24.0.0' }
+  const jobs = [job('one', prints('ok 1 - a'), { part: 'pair' }), job('two', prints('ok 1 - a'), { part: 'pair' })]
+  await runRecorded(jobs, { folder, print, revision: first })
+
+  const kept = await runRecorded(jobs, { folder, print, revision: second })
+  t.equal(kept.one.length, 1, 'the job does not run again')
+  t.match(formatTable(jobs, kept), /^pair +passed +2 of 2 .* aaa, Node 24.0.0$/m)
+  t.equal(resultOf(jobs, attemptsOn(second, kept)), 'not run', 'an exact check does not count the pass')
+  t.equal(resultOf(jobs, attemptsOn({ ...first, node: '26.0.0' }, kept)), 'not run', 'nor does it count another Node')
+
+  const half = await runRecorded([jobs[0]], { folder, print, revision: second, repeatsOlder: true })
+  t.match(formatTable(jobs, half), / aaa, /, 'a part is as old as its oldest pass')
+  const whole = await runRecorded(jobs, { folder, print, revision: second, repeatsOlder: true })
+  t.match(formatTable(jobs, whole), / bbb, /)
+  t.equal(whole.one.length, 2, 'a job that passed on this source is not repeated')
+
+  const broken = job('one', prints('not ok 1 - a'), { part: 'pair' })
+  const third = { commit: 'ccc', source: 'c', node: '24.0.0' }
+  const failed = await runRecorded([broken], { folder, print, revision: third, repeatsOlder: true })
+  t.match(formatTable(jobs, failed), /^pair +failed +1 of 2 .* bbb, /m, 'an older pass does not hide a failure')
 })
 
 t.test('a result is not saved if the source has changed meanwhile', async t => {

@@ -1,0 +1,1 @@
+// This package is empty on purpose.

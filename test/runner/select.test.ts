@@ -1,0 +1,46 @@
+// Tests which files a path selects, and which command and process runs each file.
+
+import { readdirSync } from 'node:fs'
+import t from 'tap'
+import { selectFiles } from './select.js'
+import { suitesOf } from './suites.js'
+import { findTestFiles, hasOnlyLongTests, isSlow } from './test-files.js'
+
+t.test('a path selects a folder, a file, or the files that start with it', async t => {
+  const log = 'store/raft/log.test.js'
+  const logSync = 'store/raft/log-sync.test.js'
+  const rafting = 'store/rafting.test.js'
+  const files = [log, logSync, rafting]
+  const rows = [
+    [
+      ['store/raft', 'store/raft/', 'test/store/raft', './test/store/raft/', 'lib/store/raft', 'store/raft/l'],
+      [log, logSync]
+    ],
+    [['store/raft/log', 'test/store/raft/log.test.ts', 'dist/test/store/raft/log.test.js', 'lib/store/raft/log.ts'], [log]],
+    [['test\\store\\raft\\log.test.ts'], [log]],
+    [['test', '.', 'store', 'store/r'], files],
+    [['raft', 'store/raft/none.test.ts', '../store'], []]
+  ]
+  for (const [paths, expected] of rows) for (const path of paths) t.strictSame(selectFiles(files, path), expected, path)
+})
+
+t.test('each file runs in exactly one process', async t => {
+  const files = findTestFiles()
+  const suites = suitesOf(files)
+  t.strictSame(suites.flatMap(({ files }) => files).sort(), files)
+  const sharedClusterTests = suites.filter(({ files }) => files.length > 1 && files.some(file => file.startsWith('e2e/')))
+  t.strictSame(sharedClusterTests, [])
+})
+
+t.test('a folder or an import makes a file slow', async t => {
+  t.ok(isSlow('e2e/command.test.js'))
+  t.ok(isSlow('runner/main.test.js'))
+  t.notOk(isSlow('journey.test.js'))
+})
+
+t.test('every folder of lib has quick tests', async t => {
+  const quick = findTestFiles().filter(file => !isSlow(file) && !hasOnlyLongTests(file))
+  const folders = readdirSync('lib', { withFileTypes: true }).filter(entry => entry.isDirectory())
+  t.ok(folders.length > 10)
+  for (const { name } of folders) t.not(selectFiles(quick, `lib/${name}/`).length, 0, name)
+})

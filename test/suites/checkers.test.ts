@@ -1,3 +1,0 @@
-import { runSuite } from './suite.js'
-
-await runSuite(['checkers/', 'chaos/', 'explore/'])
