@@ -36,7 +36,7 @@ t.test('the commands in write-actors.md work with the packed tarball', long, asy
       )
     )
   t.teardown(async () => {
-    await shell('test ! -e .kabuki/control.sock || npx kabuki down')
+    await shell('test ! -e .kabuki/control.sock || npx --no-install kabuki down')
     rmSync(folder, { recursive: true, force: true })
   })
   packInto(folder)
@@ -49,10 +49,10 @@ t.test('the commands in write-actors.md work with the packed tarball', long, asy
   for (const [at, block] of code.entries()) writeFileSync(path.join(project, at === 0 ? 'counter.ts' : `printed-${at}.ts`), block)
 
   let printed = ''
-  for (const { line, lines, shown, fails } of parsePage(pages[0]).blocks) {
+  for (const { line, lines, link, shown, fails } of parsePage(pages[0]).blocks) {
     const script = lines.join('\n').replace(/kabuki up .*/, `$& --port ${portStart} --page-port ${portStart + 5}`)
-    if (script.startsWith('npx kabuki playground')) {
-      t.ok(printed.includes(script.slice('npx '.length)), 'the guide opens the link that was printed')
+    if (link !== undefined) {
+      t.ok(printed.includes(script.slice('npx --no-install '.length)), 'the guide opens the link that was printed')
       await t.test('the playground opens at the failure', unlessChromium, t => checkPlayground(t, script, { cwd: project, env }))
       continue
     }

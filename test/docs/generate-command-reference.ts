@@ -8,7 +8,7 @@ const introduction = `# Commands and flags
 
 <!-- \`npm run docs\` generates this page. To change it, edit bin/ or test/docs/generate-command-reference.ts. -->
 
-This page lists every \`kabuki\` command and flag, including the flags that \`--help\` hides. If kabuki is installed in a project, run it as \`npx kabuki\`. For example:
+This page lists every \`kabuki\` command and flag, including the flags that \`--help\` hides. If kabuki is installed in a project, run it as \`npx --no-install kabuki\`. For example:
 
 \`\`\`
 kabuki up --detach --nodes 5   # start a cluster in the background

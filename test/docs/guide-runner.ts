@@ -8,8 +8,7 @@ import { runCommandBlocks } from './run-commands.js'
 
 export function runGuide(t: Test, name: string): Promise<void> {
   const install = { line: 0, lines: [`mkdir node_modules && ln -s ${quoteShellArg(process.cwd())} node_modules/kabuki`], shown: [] }
-  // npx would bypass the `kabuki` on the test's PATH, which assigns the test's own ports.
-  const { blocks } = parsePage(readFileSync(name, 'utf8').replace(/npx (--no-install )?kabuki/g, 'kabuki'))
+  const { blocks } = parsePage(readFileSync(name, 'utf8'))
   return runCommandBlocks(
     t,
     [install, ...blocks].map(block => ({ ...block, name }))

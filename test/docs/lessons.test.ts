@@ -30,7 +30,7 @@ const lessons = pages.filter(({ name }) => name !== 'README.md')
 
 t.test('the lesson check flags numbers and names that are in the prose but in no output block', t => {
   const page = parsePage(
-    "```sh\nkabuki playground '#seed=7'\n```\n```text\n1.500 s  control-1 dies, 6 ms later\n```\nIn 6 ms control-1 and control-2 …, in 7 ms, term 1, two seconds later."
+    "```sh\nnpx --no-install kabuki playground '#seed=7'\n```\n```text\n1.500 s  control-1 dies, 6 ms later\n```\nIn 6 ms control-1 and control-2 …, in 7 ms, term 1, two seconds later."
   )
   t.strictSame(findUnsourcedValues(page), ['control-2', '7 ms', '1', 'two seconds'])
   t.end()
@@ -70,7 +70,7 @@ t.test("a lesson's lines match a run even if times and generated names differ", 
 
 t.test("updating a lesson's output also updates the values quoted in its prose", t => {
   const page = (first, last, took, machine) =>
-    `\`\`\`sh\nkabuki playground '#at=${3}'\n\`\`\`\n\n\`\`\`text\n1.000 s  a\n${first}  ${machine} dies\n${last}  back\n\`\`\`\n\n` +
+    `\`\`\`sh\nnpx --no-install kabuki playground '#at=${3}'\n\`\`\`\n\n\`\`\`text\n1.000 s  a\n${first}  ${machine} dies\n${last}  back\n\`\`\`\n\n` +
     `At ${first} \`${machine}\` died, for ${took}. Not 4 s.\n<!-- ${took}: ${last} - ${first} -->\n<!-- 4 s: graceMs in a.ts -->\n`
   const text = page('1.500 s', '1.504 s', '4 ms', 'worker-1')
   const [block] = parsePage(text).blocks[0].shown

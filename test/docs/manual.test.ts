@@ -1,4 +1,5 @@
-// Checks that the guides stay short, that the manual's index is complete, and that every kabuki command and flag in it exists.
+// Checks that the guides stay short, that the manual's index is complete, that every kabuki command and flag in it exists,
+// and that its commands are safe to copy.
 
 import type { Command } from 'commander'
 import t from 'tap'
@@ -46,8 +47,8 @@ t.test('each reference page begins with an introduction and an example', async t
 /** In a block with prompts, the other lines are output. */
 const commandLinesOf = (lines: string[]): string[] => (lines[0].startsWith('$ ') ? lines.filter(line => line.startsWith('$ ')) : lines)
 
-/** The arguments of each `kabuki …` in a code block or a code span. */
-function commandsIn(text: string): string[][] {
+/** The code spans, and the lines of the code blocks that hold commands, without their strings and comments. */
+function codeIn(text: string): string[] {
   const block = /^```(\w*)\n(.*?)^```/gms
   const lines = [...text.matchAll(block)].flatMap(([, language, body]) =>
     ['', 'sh', 'yaml'].includes(language) ? commandLinesOf(body.replaceAll('\\\n', ' ').split('\n')) : []
@@ -56,9 +57,13 @@ function commandsIn(text: string): string[][] {
   return [...lines, ...spans]
     .filter(line => !line.startsWith('kabuki volume ')) // This is the header of a volume's index file, and not a command.
     .map(line => line.replace(/'[^']*'|"[^"]*"/g, 'TEXT').replace(/ # .*/, ''))
+}
+
+/** The arguments of each `kabuki …` in a code block or a code span. */
+const commandsIn = (text: string): string[][] =>
+  codeIn(text)
     .flatMap(line => [...line.matchAll(/(?:^|npx |--no-install |[(;&|] *)kabuki +([^;&|)>]+)/g)])
     .map(([, words]) => words.trim().split(/ +/))
-}
 
 function problemOf(command: Command, [word, ...rest]: string[]): string | undefined {
   if (word === undefined || word === '--' || command.name() === 'kubectl') return undefined
@@ -89,9 +94,22 @@ t.test('every kabuki command in the documentation exists', async t => {
   for (const { path, text } of pages) t.strictSame(problemsIn(text), [], path)
 })
 
-t.test('the README and the examples for CI never let npx fetch a package called kabuki', async t => {
-  for (const { path, text } of pages) {
-    const unattended = path === 'README.md' ? [text] : text.match(/^## [^\n]*\bCI\b.*?(?=^## |$(?!\n))|(\$\(|run: )npx \S+/gms)
-    t.notMatch(String(unattended), /npx kabuki/, path)
-  }
+/** Without `--no-install`, npx fetches a stranger's package if kabuki is not installed. */
+const unsafeCommandsIn = (text: string): string[] => text.match(/\bnpx +(?:(?!--no-install )-\S+ +)*kabuki\b.*/g) ?? []
+
+t.test('the manual never lets npx fetch a package called kabuki', async t => {
+  t.strictSame(unsafeCommandsIn('`npx --no-install kabuki up`, `npx tsc`'), [])
+  t.equal(unsafeCommandsIn('Run `npx kabuki`.\n$ cat a | npx kabuki image load\nnpx -y kabuki up').length, 3)
+  const manual = pages.filter(({ path }) => path !== 'CONTRIBUTING.md') // Its commands run in a checkout.
+  for (const { path, text } of manual) t.strictSame(unsafeCommandsIn(text), [], path)
+})
+
+const commandsWithoutNpxIn = (text: string): string[] => codeIn(text).filter(line => /(?:^|\$ |[(;&|] *)kabuki +[a-z]/.test(line))
+
+t.test('the pages that a reader follows step by step run kabuki through npx', async t => {
+  t.strictSame(commandsWithoutNpxIn('kabuki runs `npx --no-install kabuki up`.\n```text\nkabuki is up\n```'), [])
+  t.equal(commandsWithoutNpxIn('`kabuki up`\n```sh\ncat a | kabuki image load\n```\n```\n$ kabuki down\n```').length, 3)
+  const tutorials = pages.filter(({ path }) => /^(docs\/(getting-started|guides|lessons)|examples)\//.test(path))
+  t.ok(tutorials.length > 20)
+  for (const { path, text } of tutorials) t.strictSame(commandsWithoutNpxIn(text), [], path)
 })

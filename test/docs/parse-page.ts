@@ -1,8 +1,8 @@
 // Parses a lesson or guide into command blocks and their expected output.
 //
-// An `sh` block holds either shell commands or one `kabuki playground '#…'` link, optionally with a file of actors. A
-// `text` block lists lines that the preceding `sh` block must print, in order. Other lines may come in between, and `…`
-// matches anything.
+// An `sh` block holds either shell commands or one `npx --no-install kabuki playground '#…'` link, optionally with a file
+// of actors. A `text` block lists lines that the preceding `sh` block must print, in order. Other lines may come in
+// between, and `…` matches anything.
 //
 // HTML comments add annotations:
 // - `<!-- fails -->` before a block allows its commands to fail.
@@ -17,7 +17,7 @@ import { variableToken } from './match-output.js'
 const fence = /^((?:<!-- fails -->\n)*)```(\w*)\n([\s\S]*?)^```$/gm
 const source = /<!-- (.+?): (?:(\w+) in (\S+)|([\d.]+) s - ([\d.]+) s) -->/g
 const never = /<!-- never: (.+?) -->/g
-const link = /^kabuki playground (?:(\S+) )?'(#[^']*)'$/
+const link = /^npx --no-install kabuki playground (?:(\S+) )?'(#[^']*)'$/
 
 export function parsePage(text) {
   const blocks = []

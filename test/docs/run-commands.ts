@@ -14,7 +14,9 @@ const shellMsMax = 500_000
 
 /** `variablePattern` matches the tokens that may differ from the page. */
 export async function runCommandBlocks(t, blocks, variablePattern = hashToken) {
-  checkBlockOutputs(t, blocks, await runInShell(t, joinBlocks(blocks)), variablePattern)
+  // npx would bypass the `kabuki` on the test's PATH, which assigns the test's own ports.
+  const script = joinBlocks(blocks).replaceAll('npx --no-install kabuki', 'kabuki')
+  checkBlockOutputs(t, blocks, await runInShell(t, script), variablePattern)
 }
 
 /** Returns a bash script that marks each block and each failed command in its output, for `checkBlockOutputs`. */
