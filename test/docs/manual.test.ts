@@ -1,5 +1,5 @@
 // Checks that the guides stay short, that the manual's index is complete, that every kabuki command and flag in it exists,
-// and that its commands are safe to copy.
+// that its commands are safe to copy, and that the README agrees with the benchmarks.
 
 import type { Command } from 'commander'
 import t from 'tap'
@@ -112,4 +112,15 @@ t.test('the pages that a reader follows step by step run kabuki through npx', as
   const tutorials = pages.filter(({ path }) => /^(docs\/(getting-started|guides|lessons)|examples)\//.test(path))
   t.ok(tutorials.length > 20)
   for (const { path, text } of tutorials) t.strictSame(commandsWithoutNpxIn(text), [], path)
+})
+
+t.test("each of the README's figures is on the benchmarks page", async t => {
+  const textOf = (name: string): string => pages.find(({ path }) => path === name).text
+  const figuresIn = (text: string): string[] => text.match(/\d[\d,]*(?:\.\d+)?(?: (?:s|MB)\b)?/g)
+  const [section] = /^## Figures$.*?^## /ms.exec(textOf('README.md'))
+  const measured = new Set(figuresIn(textOf('docs/internals/benchmarks.md')))
+  t.strictSame(
+    figuresIn(section).filter(figure => !measured.has(figure)),
+    []
+  )
 })
