@@ -58,7 +58,8 @@ for (const [name, askPort] of [
       if (!outcome.ok) throw new Error(outcome.error.detail)
       return outcome.value
     }
-    for (const password of ['', 'pw', 'ü\u{1f600}', 'x'.repeat(1_000)]) {
+    // A random hash could contain a short password by chance, but never one with a space.
+    for (const password of ['', 'p w', 'ü\u{1f600}', 'x'.repeat(1_000)]) {
       const [first, second] = [await call<string>('hash', { password }), await call<string>('hash', { password })]
       t.not(first, second)
       t.match(first, /^[\x21-\x7e]+$/)

@@ -1,17 +1,17 @@
 // Tests the validation rules that parse keys and certificates. The other rules are tested by rules/certificates.txt.
 
-import { generateKeyPairSync, type KeyObject } from 'node:crypto'
+import type { KeyObject } from 'node:crypto'
 import t from 'tap'
 import { createStubCsr } from '../../../lib/io/crypto/node/x509/index.js'
 import { clusterTrustBundleKind } from '../../../lib/kubernetes/kinds/certificates/cluster-trust-bundle.js'
 import { podCertificateRequestKind, validateIssuedCertificate } from '../../../lib/kubernetes/kinds/index.js'
 import { type FieldError, formatTime } from '../../../lib/kubernetes/object/index.js'
 import { formatPem } from '../../../lib/runtime/std/index.js'
-import { Signer } from './fixture-signer.js'
+import { generatePrivateKey, Signer } from './fixture-signer.js'
 
 const signer = new Signer()
-const stubOf = ({ privateKey }: { privateKey: KeyObject }): string => createStubCsr(privateKey).request
-const onCurve = (namedCurve: string): string => stubOf(generateKeyPairSync('ec', { namedCurve }))
+const stubOf = (privateKey: KeyObject): string => createStubCsr(privateKey).request
+const onCurve = (namedCurve: string): string => stubOf(generatePrivateKey('ec', { namedCurve }))
 const stub = onCurve('P-256')
 const head = { apiVersion: '', kind: '', metadata: {} }
 const textOf = (errors: readonly FieldError[] = []): string => errors.map(({ message }) => message).join('\n')
@@ -40,8 +40,8 @@ t.test('a PodCertificateRequest must use a supported key type', async t => {
     [onCurve('P-521'), valid],
     [onCurve('P-224'), /"curve P-224"/],
     [onCurve('secp256k1'), /must be a valid PKCS#10/],
-    [stubOf(generateKeyPairSync('rsa', { modulusLength: 1024 })), /"1024-bit modulus"/],
-    [stubOf(generateKeyPairSync('ed448')), /unknown public key type/]
+    [stubOf(generatePrivateKey('rsa', { modulusLength: 1024 })), /"1024-bit modulus"/],
+    [stubOf(generatePrivateKey('ed448')), /unknown public key type/]
   ]
   for (const [stubPKCS10Request, expected] of table) {
     const errors = podCertificateRequestKind.validateNew?.({ ...head, spec: { stubPKCS10Request } })

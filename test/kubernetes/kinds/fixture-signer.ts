@@ -1,6 +1,6 @@
 // Signs PodCertificateRequests like upstream's test signer, with an Ed25519 root and intermediate. No certificate has a subject.
 
-import { generateKeyPairSync, type KeyObject } from 'node:crypto'
+import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { contextSpecific, derTrue, sequence } from '../../../lib/io/crypto/node/x509/der.js'
 import { extension, oids, signCertificate } from '../../../lib/io/crypto/node/x509/generate-keys-and-certificates.js'
 import { requestedKey } from '../../../lib/kubernetes/kinds/certificates/pkcs10.js'
@@ -8,8 +8,19 @@ import { formatTime } from '../../../lib/kubernetes/object/index.js'
 
 const emptyNames = { issuer: sequence(), subject: sequence() }
 
+/** Generates the key as text, because Node 20 can deadlock if it collects garbage while it reads the details of a generated `KeyObject`. */
+export function generatePrivateKey(type: 'ec' | 'rsa' | 'ed25519' | 'ed448', options: object = {}): KeyObject {
+  const { privateKey } = generateKeyPairSync(type as 'ed25519', {
+    ...options,
+    privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
+    publicKeyEncoding: { type: 'spki', format: 'pem' }
+  })
+  return createPrivateKey(privateKey)
+}
+
 function authority(parent?: KeyObject) {
-  const { privateKey: key, publicKey } = generateKeyPairSync('ed25519')
+  const key = generatePrivateKey('ed25519')
+  const publicKey = createPublicKey(key)
   const period = { notBefore: new Date(0), notAfter: new Date('2100-01-01') }
   const extensions = [extension(oids.constraints, sequence(derTrue), true)]
   return {
