@@ -29,6 +29,7 @@ import {
   type Source,
   sourceOf
 } from './tidy/rules.js'
+import { checkSeeds } from './tidy/seed-rule.js'
 import { importsOf, tokenize } from './tidy/tokens.js'
 import { checkOwnKeyLookups } from './tidy/unsafe-key-lookup-rule.js'
 import { checkStrictMatchers } from './tidy/weak-assertion-rule.js'
@@ -68,6 +69,18 @@ const rules: readonly Rule[] = [
       `t.${call}`
     ]),
     good: ['test/a.test.ts', 't.strictSame(a, []); t.match(f([], {}), { a: {}, b: g([]), c: d ?? [] })']
+  },
+  {
+    name: 'tests draw random values from a seed',
+    check: checkSeeds,
+    bad: [
+      'f({ random: Math.random })',
+      'fc.assert(property); f({ seed: 1 })',
+      'fc.assert(fc.property(fc.record({ seed }), f), { numRuns: 5 })',
+      'fc.sample(fc.nat(), 5)',
+      'fc.configureGlobal({ seed: 1 })'
+    ].map(text => ['test/a.test.ts', text]),
+    good: ['test/a.test.ts', "fc.assert(fc.property(a, b => f(b, ')')), { numRuns: 5, seed: 1 }); f('Math.random()')"]
   },
   {
     name: 'lookups by a user-supplied key ignore inherited properties',

@@ -202,7 +202,7 @@ const anyConfig = fc
   .tuple(spec, fc.dictionary(word, word, { noNullPrototype: true, minKeys: 1 }))
   .map(([generated, labels]) => config(generated, labels))
 const steps = fc.array(fc.tuple(fc.constantFrom('one', 'two', 'three'), anyConfig), { minLength: 1, maxLength: 5 })
-const parameters = { seed: 20_251, numRuns: 100 }
+const seed = 20_251
 const fields = (object: ApiObject): FieldSet => {
   const { managedFields: _entries, ...metadata } = object.metadata
   const { 'f:apiVersion': _version, 'f:kind': _kind, ...rest } = fieldsOf({ ...object, metadata }, root, schemas)
@@ -223,7 +223,7 @@ t.test("apply is idempotent, tracks every field's owner and commutes for disjoin
       const remaining = run([...sequence, ...bare])
       assert.deepEqual([fields(remaining), remaining.metadata.managedFields], [{}, []], 'a field is removed when its last owner drops it')
     }),
-    parameters
+    { seed, numRuns: 100 }
   )
   const disjointConfig = (letters: readonly string[], port: number, more: Record<string, fc.Arbitrary<unknown>>): fc.Arbitrary<Config> => {
     const some = fc.uniqueArray(fc.constantFrom(...letters), { minLength: 1 })
@@ -240,7 +240,7 @@ t.test("apply is idempotent, tracks every field's owner and commutes for disjoin
       const difference = compare(together(['one', a], ['two', b]), together(['two', b], ['one', a]), root, schemas)
       assert.deepEqual(difference, { changed: {}, removed: {} }, 'applies of disjoint fields give the same result in any order')
     }),
-    parameters
+    { seed, numRuns: 100 }
   )
 })
 
@@ -315,7 +315,7 @@ t.test('comparing two objects returns the changed and removed fields, without th
         'skipping fields equals removing them afterwards'
       )
     }),
-    parameters
+    { seed, numRuns: 100 }
   )
 })
 

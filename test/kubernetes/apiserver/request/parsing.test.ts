@@ -25,7 +25,7 @@ import { configMapKind, kinds } from '../../../../lib/kubernetes/kinds/index.js'
 import type { ApiObject } from '../../../../lib/kubernetes/object/index.js'
 import { formatYaml } from '../../../../lib/kubernetes/yaml/index.js'
 import type { Flow } from '../../../../lib/runtime/actor/index.js'
-import { decodePackedValue, packValue } from '../../../../lib/runtime/std/index.js'
+import { decodePackedValue, packValue, seededRandom } from '../../../../lib/runtime/std/index.js'
 import type { StoreRef } from '../../../../lib/store/storage/index.js'
 
 // The store can move to other machines. The supervisor knows its current members.
@@ -258,7 +258,8 @@ t.test('continue tokens round-trip, CIDR ranges have the right addresses, and UI
     false,
     false
   ])
-  const uids = Array.from({ length: 1000 }, () => makeUid({ clusterMs: 1.7e12, random: Math.random }))
+  const random = seededRandom(1)
+  const uids = Array.from({ length: 1000 }, () => makeUid({ clusterMs: 1.7e12, random }))
   t.equal(new Set(uids).size, 1000)
   t.ok(uids.every(uid => /^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/.test(uid)))
 })
