@@ -4,8 +4,10 @@ import * as path from 'node:path'
 import t from 'tap'
 import { canListen, claimFreePort, claimPort, freePort } from '../../lib/cluster/index.js'
 import { claimAddresses, nodeAddress, podCidr, serviceCidr } from '../../lib/cluster/loopback-ranges.js'
+import { listenExclusively } from '../../lib/cluster/socket-lock.js'
 import { AddressTable, addressTableBytes } from '../../lib/io/network/address-table.js'
 import { skipUnlessLinux } from '../prerequisites.js'
+import { reservePorts } from '../reservations.js'
 
 // Simulates a loopback interface, and tracks which addresses are in use.
 function fakeLoopback(allowed = (_: string): boolean => true) {
@@ -49,18 +51,21 @@ t.test('a cluster claims free loopback ranges and keeps them across restarts', a
 
 t.test('two clusters claim different ranges on the real loopback interface', { skip: skipUnlessLinux }, async t => {
   const dataDir = t.testdir()
-  const one = await claimAddresses({ dataDir: `${dataDir}/one`, startAt: 0.9 })
-  const two = await claimAddresses({ dataDir: `${dataDir}/two`, startAt: 0.9 })
+  // The claims use a port of their own, so that no cluster of another test can take a range while it is released.
+  const port = await reservePorts()
+  const tryListen = (address: string) => listenExclusively(address, port)
+  const one = await claimAddresses({ dataDir: `${dataDir}/one`, startAt: 0.9, tryListen })
+  const two = await claimAddresses({ dataDir: `${dataDir}/two`, startAt: 0.9, tryListen })
   t.not(one.podOctet, two.podOctet)
   await one.release()
-  const again = await claimAddresses({ dataDir: `${dataDir}/one`, startAt: 0.1 })
+  const again = await claimAddresses({ dataDir: `${dataDir}/one`, startAt: 0.1, tryListen })
   t.equal(again.podOctet, one.podOctet)
   await again.release()
   await two.release()
 })
 
 t.test('concurrent claims get distinct ports, which stay reserved until they are released', async t => {
-  const first = await freePort('127.0.0.1', 29_000 + (process.pid % 90) * 10)
+  const first = await freePort('127.0.0.1', await reservePorts(10))
   const claims = await Promise.all(Array.from({ length: 10 }, () => claimFreePort(first)))
   const ports = claims.map(({ port }) => port)
   t.equal(new Set(ports).size, 10, `the ports are distinct: ${ports}`)

@@ -5,12 +5,13 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as grpc from '@grpc/grpc-js'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { ensurePki } from '../../../lib/cluster/pki/pki.js'
 import { grpcStreamMessagesMax } from '../../../lib/io/grpc/index.js'
 import { type GrpcClientProtocol, grpcClientPort } from '../../../lib/io/grpc-client/index.js'
 import { createGrpcClientPort } from '../../../lib/io/grpc-client/node/port.js'
 import { open, type Ref, type Source } from '../../../lib/runtime/actor/index.js'
+import { reservePorts } from '../../reservations.js'
 import { PortHarness } from '../port-harness.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'kabuki-grpc-client-'))
@@ -44,7 +45,7 @@ interface TestServer {
 }
 
 /** Starts a test server. Its `fail` method responds with the status that the request names. */
-async function serve(credentials: grpc.ServerCredentials, scheme = 'http', port = 0): Promise<TestServer> {
+async function serve(t: Test, credentials: grpc.ServerCredentials, scheme = 'http', port = 0): Promise<TestServer> {
   const server = new grpc.Server()
   const testServer = { server, url: '', received: [] as string[], written: 0 }
   server.addService(service as never, {
@@ -87,7 +88,7 @@ async function serve(credentials: grpc.ServerCredentials, scheme = 'http', port 
 const insecure = grpc.ServerCredentials.createInsecure()
 
 /** Starts the port with an owner that opens a stream and reads it on command. */
-async function startPort() {
+async function startPort(t: Test) {
   const items: Buffer[] = []
   const ends: unknown[] = []
   let source: Source<Uint8Array> | undefined
@@ -126,8 +127,8 @@ const bytes = (text: string): Uint8Array => Buffer.from(text)
 const unary = (endpoint: string, name: string, text = '') => ({ endpoint, method: `/t.S/${name}`, message: bytes(text) })
 
 t.test('a unary call returns the response, and each failure is classified as definite or indefinite', async t => {
-  const { url, server, received } = await serve(insecure)
-  const { harness } = await startPort()
+  const { url, server, received } = await serve(t, insecure)
+  const { harness } = await startPort(t)
   t.hasStrict(await harness.ask('connect', { endpoints: ['nonsense'] }), { ok: false, error: { code: 'invalid', definite: true } })
   t.hasStrict(await harness.ask('connect', { endpoints: ['unix://a'] }), { ok: false, error: { code: 'invalid' } })
   const closedEndpoint = 'http://127.0.0.1:1'
@@ -167,24 +168,25 @@ t.test('a unary call returns the response, and each failure is classified as def
 })
 
 t.test('a server that comes back is reached again', async t => {
-  const first = await serve(insecure)
-  const { harness } = await startPort()
+  const port = await reservePorts()
+  const first = await serve(t, insecure, 'http', port)
+  const { harness } = await startPort(t)
   await harness.askOrThrow('connect', { endpoints: [first.url] })
   await harness.askOrThrow('unary', unary(first.url, 'Echo'))
   first.server.forceShutdown()
   await until('calls to the stopped server fail', async () => !(await harness.ask('unary', unary(first.url, 'Echo'))).ok)
-  await serve(insecure, 'http', Number(new URL(first.url).port))
+  await serve(t, insecure, 'http', port)
   await until('calls to the restarted server succeed', async () => (await harness.ask('unary', unary(first.url, 'Echo'))).ok)
   t.equal((await harness.askOrThrow<{ state: string }[]>('state'))[0]?.state, 'ready')
 })
 
 t.test('a bidirectional stream ends when the server finishes it, the client closes it, or the client exits', async t => {
-  const { url, received } = await serve(insecure)
+  const { url, received } = await serve(t, insecure)
   const talk = (stream: number, text: string) => ({
     call: { stream, endpoint: url, method: '/t.S/Talk', message: bytes(text) },
     window: 16
   })
-  const { harness, items, ends, tell } = await startPort()
+  const { harness, items, ends, tell } = await startPort(t)
   await harness.askOrThrow('connect', { endpoints: [url] })
   tell('open', talk(1, 'one'))
   await until('the first stream is open', () => received.includes('one'))
@@ -209,8 +211,8 @@ t.test('a bidirectional stream ends when the server finishes it, the client clos
 })
 
 t.test('a client that does not read its stream blocks the server, and later receives all messages in order', async t => {
-  const testServer = await serve(insecure)
-  const { harness, items, ends, tell } = await startPort()
+  const testServer = await serve(t, insecure)
+  const { harness, items, ends, tell } = await startPort(t)
   await harness.askOrThrow('connect', { endpoints: [testServer.url] })
   tell('open', { call: { stream: 1, endpoint: testServer.url, method: '/t.S/Talk', message: bytes('flood') }, window: 4 })
   let before = -1
@@ -235,8 +237,8 @@ t.test('a client that does not read its stream blocks the server, and later rece
 })
 
 t.test('a late reader receives all messages before the end of the stream', async t => {
-  const testServer = await serve(insecure)
-  const { harness, items, ends, tell } = await startPort()
+  const testServer = await serve(t, insecure)
+  const { harness, items, ends, tell } = await startPort(t)
   await harness.askOrThrow('connect', { endpoints: [testServer.url] })
   tell('open', { call: { stream: 1, endpoint: testServer.url, method: '/t.S/Talk', message: bytes('burst') }, window: 4 })
   await until('the server is done', () => testServer.received.includes('burst'))
@@ -251,8 +253,8 @@ t.test('a TLS call requires a trusted server certificate and a trusted client ce
   const pki = await ensurePki({ directory: join(directory, 'one'), hosts: ['127.0.0.1'], nowMs: Date.now() })
   const other = await ensurePki({ directory: join(directory, 'other'), hosts: ['127.0.0.1'], nowMs: Date.now() })
   const pair = { private_key: Buffer.from(pki.server.keyPem), cert_chain: Buffer.from(pki.server.certPem) }
-  const { url } = await serve(grpc.ServerCredentials.createSsl(Buffer.from(pki.caPem), [pair], true), 'https')
-  const { harness } = await startPort()
+  const { url } = await serve(t, grpc.ServerCredentials.createSsl(Buffer.from(pki.caPem), [pair], true), 'https')
+  const { harness } = await startPort(t)
   const callWithTls = async (tls: object): Promise<unknown> => {
     await harness.askOrThrow('connect', { endpoints: [url], tls })
     return harness.ask('unary', unary(url, 'Echo'))

@@ -6,6 +6,7 @@ import * as grpc from '@grpc/grpc-js'
 import t from 'tap'
 import type { GrpcHealthResponse } from '../../../lib/io/grpc-health/index.js'
 import { loadGrpcHealth } from '../../../lib/io/grpc-health/node/port.js'
+import { reservePorts } from '../../reservations.js'
 import { PortHarness } from '../port-harness.js'
 
 const address = '127.0.0.1'
@@ -48,9 +49,7 @@ t.test("a health check returns the server's status, or reports a timeout or an u
   const unhealthy = await open(bare)
   const http1Server = http.createServer((_, response) => response.end('hello'))
   const silent = net.createServer(() => undefined)
-  const closed = net.createServer()
-  const closedPort = await listening(closed)
-  closed.close()
+  const closedPort = await reservePorts()
   t.teardown(() => {
     port.kill()
     for (const instance of [server, bare]) instance.forceShutdown()

@@ -6,15 +6,15 @@ import * as http from 'node:http'
 import { type AddressInfo, Socket } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import t from 'tap'
-import { claimAddresses } from '../../../lib/cluster/loopback-ranges.js'
 import { isHostAddress } from '../../../lib/io/network/host-addresses.js'
 import type { Destination, SocketAddress } from '../../../lib/io/sockets/index.js'
 import { loadSockets } from '../../../lib/io/sockets/node/port.js'
 import { endpointAt } from '../../../lib/kubernetes/network/index.js'
 import { skipUnlessLoopbackRange } from '../../prerequisites.js'
+import { reserveAddresses } from '../../reservations.js'
 import { PortHarness } from '../port-harness.js'
 
-const claimed = await claimAddresses({ dataDir: t.testdir(), startAt: (process.pid % 89) / 89 })
+const claimed = await reserveAddresses()
 t.teardown(() => claimed.release())
 const skip = claimed.loopback === 'one' && (skipUnlessLoopbackRange || 'this system has only 127.0.0.1')
 const net = `127.${claimed.podOctet}.1`
@@ -30,10 +30,15 @@ port.addresses.place({ range: `${net}.0/24`, machine: 'worker-1' })
 port.addresses.place({ range: 'fd00:10:244::a', twin: '127.0.0.1' })
 
 let connections = 0
+const hostPrograms: http.Server[] = []
+t.teardown(() => {
+  for (const server of hostPrograms) server.close()
+})
+
 async function startHostProgram(address: string): Promise<number> {
   const server = http.createServer((_, response) => response.end('host')).on('connection', () => connections++)
   await new Promise<void>(resolve => server.listen(0, address, resolve))
-  t.teardown(() => void server.close())
+  hostPrograms.push(server)
   return (server.address() as AddressInfo).port
 }
 

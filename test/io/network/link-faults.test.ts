@@ -14,6 +14,7 @@ import type { LinkCondition } from '../../../lib/runtime/actor/index.js'
 import { outside } from '../../../lib/runtime/actor/index.js'
 import { networkFaultsOf } from '../../../lib/runtime/threads/index.js'
 import { skipUnlessLoopbackRange } from '../../prerequisites.js'
+import { reservePorts } from '../../reservations.js'
 import { PortHarness } from '../port-harness.js'
 
 const limitMs = 60_000
@@ -134,9 +135,9 @@ t.test('a connection attempt waits while packets are silently dropped, and fails
 })
 
 t.test('a client connects through the proxy only if the endpoint accepts', async t => {
-  const server = net.createServer(socket => socket.on('error', () => undefined).resume()).listen(0, '127.0.0.1')
+  const endpoint = { address: '127.0.0.1', port: await reservePorts(), allowsHost: true }
+  const server = net.createServer(socket => socket.on('error', () => undefined).resume()).listen(endpoint.port, endpoint.address)
   await once(server, 'listening')
-  const endpoint = { address: '127.0.0.1', port: (server.address() as net.AddressInfo).port, allowsHost: true }
   const port = await PortHarness.start('sockets', loadSockets, { connection: () => ({ endpoints: [endpoint] }) })
   t.teardown(() => port.kill())
   const service = { address: '10.96.0.5', port: 80, timeoutMs: limitMs }

@@ -3,6 +3,7 @@
 import t from 'tap'
 import type { FetchResponse, SocketAddress, SocketsOwner } from '../../../lib/io/sockets/index.js'
 import type { Outcome } from '../../../lib/runtime/actor/index.js'
+import { reservePorts } from '../../reservations.js'
 
 type Connection = Parameters<SocketsOwner['connection']>[0]
 export type Decide = (connection: Connection) => { endpoints: readonly SocketAddress[]; from?: string }
@@ -43,7 +44,8 @@ export function socketsConformance(name: string, start: (decide: Decide) => Prom
       withHarness(
         () => ({ endpoints: [] }),
         async port => {
-          const bound = await unwrap(port.ask<SocketAddress & { moved: boolean }>('listen', { ...anyPort, serves: 'echo' }))
+          const listener = { ...anyPort, port: await reservePorts(), serves: 'echo' }
+          const bound = await unwrap(port.ask<SocketAddress & { moved: boolean }>('listen', listener))
           t.equal(bound.moved, false)
           t.equal(
             text(await unwrap(port.ask<Uint8Array>('exchange', { ...anyPort, ...bound, bytes, timeoutMs, bodyBytesMax: 100 }))),

@@ -2,7 +2,6 @@ import * as dgram from 'node:dgram'
 import * as http from 'node:http'
 import * as net from 'node:net'
 import t from 'tap'
-import { canListen } from '../../../lib/cluster/free-port.js'
 import { AddressTable, addressTableBytes } from '../../../lib/io/network/address-table.js'
 import {
   candidateHostPorts,
@@ -13,6 +12,7 @@ import {
 } from '../../../lib/io/sockets/index.js'
 import { loadSockets } from '../../../lib/io/sockets/node/port.js'
 import { canBindLowPorts, mayBindLowPorts } from '../../host.js'
+import { reservePorts } from '../../reservations.js'
 import { skipUnlessRoot } from '../../root.js'
 import { PortHarness } from '../port-harness.js'
 
@@ -29,9 +29,9 @@ const start = (decide: Decide = noEndpoints, owner?: string, addresses?: SharedA
 const table = (): SharedArrayBuffer => new SharedArrayBuffer(addressTableBytes)
 
 /** Starts a host program, and returns it as a destination that an administrator specified. */
-const listening = (server: net.Server, address = '127.0.0.1'): Promise<Destination> =>
+const listening = (server: net.Server, address = '127.0.0.1', port = 0): Promise<Destination> =>
   new Promise(resolve =>
-    server.listen(0, address, () => resolve({ address, port: (server.address() as net.AddressInfo).port, allowsHost: true }))
+    server.listen(port, address, () => resolve({ address, port: (server.address() as net.AddressInfo).port, allowsHost: true }))
   )
 
 const connect = (to: SocketAddress, from = '127.0.0.1'): net.Socket =>
@@ -104,7 +104,7 @@ t.test(
 t.test('a connection that no endpoint accepts is reset', async t => {
   const port = await start(() => ({ endpoints: [{ address: '127.0.0.1', port: 1 }] }))
   t.teardown(() => port.kill())
-  const bound = await port.askOrThrow<SocketAddress>('listen', { transport: 'TCP', address: '127.0.0.1', port: 0 })
+  const bound = await port.askOrThrow<SocketAddress>('listen', { transport: 'TCP', address: '127.0.0.1', port: await reservePorts() })
   t.equal(await closedWith(connect(bound)), 'ECONNRESET')
   t.hasStrict(await port.ask('metrics'), { ok: true, value: { accepted: 1, refused: 1 } })
   await port.ask('closeListener', { transport: 'TCP', ...bound })
@@ -152,7 +152,8 @@ t.test('a listener is remapped when its port is not available', async t => {
   const root = canBindLowPorts
   t.test('a port that another process holds is remapped, and clients in the cluster still reach it', async t => {
     const other = net.createServer()
-    const taken = { address: '127.0.0.1', port: (await listening(other)).port }
+    const taken = { address: '127.0.0.1', port: await reservePorts() }
+    await listening(other, taken.address, taken.port)
     const addresses = table()
     const port = await start(noEndpoints, 'worker-1/owner', addresses)
     const elsewhere = await start(noEndpoints, 'worker-2/owner', addresses)
@@ -161,7 +162,7 @@ t.test('a listener is remapped when its port is not available', async t => {
     t.strictSame(await port.ask('probe', listener), { ok: true, value: false })
     const opened = await port.askOrThrow<SocketAddress>('listen', { ...listener, serves: Buffer.from('inside') })
     t.hasStrict(opened, { address: '127.0.0.1', moved: true })
-    if (taken.port + portRemapOffset <= 65_535) t.equal(opened.port, taken.port + portRemapOffset)
+    t.equal(opened.port, taken.port + portRemapOffset)
     t.strictSame(await elsewhere.ask('locate', listener), { ok: true, value: { address: '127.0.0.1', port: opened.port } })
     const body = { transport: 'TCP', ...taken, bytes: new Uint8Array(), timeoutMs: limitMs, bodyBytesMax: 100 }
     const response = await elsewhere.ask<Uint8Array>('exchange', body)
@@ -178,10 +179,8 @@ t.test('a listener is remapped when its port is not available', async t => {
     const addresses = table()
     const [one, two] = [await start(noEndpoints, 'worker-1/a', addresses), await start(noEndpoints, 'worker-1/b', addresses)]
     t.teardown(() => two.kill())
-    const same = {
-      transport: 'TCP',
-      ...(await one.askOrThrow<SocketAddress>('listen', { transport: 'TCP', address: '127.0.0.1', port: 0 }))
-    }
+    const same = { transport: 'TCP', address: '127.0.0.1', port: await reservePorts() }
+    await one.askOrThrow('listen', same)
     t.hasStrict(await two.ask('listen', same), { ok: false, error: { code: 'EADDRINUSE' } })
     one.kill()
     t.hasStrict(await two.ask('listen', same), { ok: true, value: { port: same.port, moved: false } })
@@ -233,8 +232,7 @@ t.test('each cluster port maps to the expected candidate host ports', async t =>
 })
 
 t.test('a pod and a host program can use the same port number', { skip: skipOneAddress }, async t => {
-  let freePort = 11_000 + (process.pid % 4000)
-  while (!(await canListen('0.0.0.0', freePort)) || !(await canListen('0.0.0.0', freePort + portRemapOffset))) freePort++
+  const freePort = await reservePorts()
   const startHostProgram = (host: string, port = freePort): Promise<net.Server> =>
     new Promise((resolve, reject) => {
       const server = net.createServer(socket => socket.end('a program of the host'))

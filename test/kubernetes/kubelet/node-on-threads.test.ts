@@ -6,14 +6,17 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import t, { type Test } from 'tap'
-import { ClusterRuntime, freePort } from '../../../lib/cluster/index.js'
+import { ClusterRuntime } from '../../../lib/cluster/index.js'
 import type { ApiRef } from '../../../lib/kubernetes/client/index.js'
 import type { Container, Pod } from '../../../lib/kubernetes/kinds/index.js'
 import { ask, type Context, type Flow, open, type Ref } from '../../../lib/runtime/actor/index.js'
 import { skipUnlessLoopbackRange } from '../../prerequisites.js'
+import { reserveAddresses, reservePorts } from '../../reservations.js'
 import type { TestDriverProtocol } from './actor-catalog.js'
 
-const podPrefix = `127.${200 + (process.pid % 50)}.7` // The prefix depends on the PID, because other test files may run in parallel.
+const claimed = await reserveAddresses()
+t.teardown(() => claimed.release())
+const podPrefix = `127.${claimed.podOctet}.7`
 const api = 'control-0/apiserver' as ApiRef
 const limitMs = 60_000
 const kubelet = 'worker-1/kubelet' as Ref<import('../../../actors/kubelet.js').KubeletProtocol>
@@ -146,13 +149,9 @@ const skip = skipUnlessLoopbackRange
 
 t.test('a node runs pods on real worker threads', { skip }, async t => {
   const node = await TestNode.start(t.testdir())
-  t.teardown(async () => {
-    await node.runtime.stop()
-    // The message ports of killed threads would otherwise keep the event loop alive.
-    setTimeout(() => process.exit(), 200).unref()
-  })
+  t.teardown(() => node.runtime.stop())
 
-  const hostPort = await freePort('127.0.0.1', 12_000 + (process.pid % 3000))
+  const hostPort = await reservePorts()
   const exposed = [{ containerPort: 80, hostPort }]
   await node.create('web', { image: 'nginx:1.27', ports: exposed, readinessProbe: { httpGet: { port: 80 }, periodSeconds: 1 } })
   await node.create('own', { image: 'example.com/own:2', args: ['a', 'b'], env: [{ name: 'COLOUR', value: 'red' }] })

@@ -2,12 +2,12 @@
 
 import * as http from 'node:http'
 import t from 'tap'
-import { claimAddresses } from '../../../lib/cluster/loopback-ranges.js'
 import { routeOptionsOf, unsupportedAnnotations } from '../../../lib/kubernetes/controllers/ingress/ingress-annotations.js'
 import { buildRoutes } from '../../../lib/kubernetes/controllers/ingress/routes.js'
 import { verifyPassword } from '../../../lib/kubernetes/network/ingress-router/node/htpasswd.js'
 import { PortHarness } from '../../io/port-harness.js'
 import { skipUnlessLoopbackRange } from '../../prerequisites.js'
+import { reserveAddresses } from '../../reservations.js'
 
 t.test('passwords are verified against htpasswd hashes', async t => {
   // These are the examples from Apache's documentation of its password formats.
@@ -19,7 +19,7 @@ t.test('passwords are verified against htpasswd hashes', async t => {
     t.notOk(verifyPassword(hash, hash), 'an unsupported hash matches no password, not even its own text')
 })
 
-const claimed = await claimAddresses({ dataDir: t.testdir(), startAt: (process.pid % 97) / 97 })
+const claimed = await reserveAddresses()
 t.teardown(() => claimed.release())
 const skip = claimed.loopback === 'one' && (skipUnlessLoopbackRange || 'this system has only 127.0.0.1')
 const address = `127.${claimed.podOctet}.255.1`

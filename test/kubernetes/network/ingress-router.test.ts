@@ -8,11 +8,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import * as tls from 'node:tls'
 import t from 'tap'
 import { ensurePki } from '../../../lib/cluster/index.js'
-import { claimAddresses } from '../../../lib/cluster/loopback-ranges.js'
 import { PortHarness } from '../../io/port-harness.js'
 import { skipUnlessLoopbackRange } from '../../prerequisites.js'
+import { reserveAddresses } from '../../reservations.js'
 
-const claimed = await claimAddresses({ dataDir: t.testdir(), startAt: (process.pid % 83) / 83 })
+const claimed = await reserveAddresses()
 t.teardown(() => claimed.release())
 const skip = claimed.loopback === 'one' && (skipUnlessLoopbackRange || 'this system has only 127.0.0.1')
 const address = `127.${claimed.podOctet}.255.1`

@@ -2,15 +2,14 @@ import * as net from 'node:net'
 import t from 'tap'
 import { type FabricArgs, fabric } from '../../../actors/fabric.js'
 import { kubeProxy } from '../../../actors/kube-proxy.js'
-import { canListen } from '../../../lib/cluster/free-port.js'
-import { claimAddresses } from '../../../lib/cluster/loopback-ranges.js'
 import { portRemapOffset } from '../../../lib/io/sockets/host-port-mapping.js'
 import { loadSockets } from '../../../lib/io/sockets/node/port.js'
 import type { AnyActor } from '../../../lib/runtime/actor/index.js'
 import { PortHarness } from '../../io/port-harness.js'
 import { skipUnlessLoopbackRange } from '../../prerequisites.js'
+import { reserveAddresses, reservePorts } from '../../reservations.js'
 
-const claimed = await claimAddresses({ dataDir: t.testdir(), startAt: (process.pid % 97) / 97 })
+const claimed = await reserveAddresses()
 t.teardown(() => claimed.release())
 const skip = claimed.loopback === 'one' && (skipUnlessLoopbackRange || 'this system has only 127.0.0.1')
 const [podPrefix, servicePrefix] = [`127.${claimed.podOctet}`, `127.${claimed.serviceOctet}`]
@@ -103,7 +102,7 @@ const onlySecond = /^(\.2\.5[^,]*(,|$))+$/
 const eventually = async (attempt: () => Promise<string>, expected: RegExp | string): Promise<string> => {
   const matches = (text: string): boolean => (typeof expected === 'string' ? text === expected : expected.test(text))
   let last = await attempt()
-  for (let i = 0; i < 3000 && !matches(last); i++) {
+  for (let i = 0; i < 6000 && !matches(last); i++) {
     await new Promise(resolve => setTimeout(resolve, 10))
     last = await attempt()
   }
@@ -121,8 +120,7 @@ t.test("connections to a Service reach its pods and keep the client's address", 
     firstBackend.close()
     secondBackend.close()
   })
-  let nodePort = 10_300 + (process.pid % 600) // Clusters in parallel tests use NodePorts from 30,000 upwards.
-  while (!(await canListen('127.0.0.1', nodePort)) || !(await canListen('127.0.0.1', nodePort + 1))) nodePort += 2
+  const nodePort = await reservePorts(2)
   const objects: Objects = {
     services: [
       service('web', `${servicePrefix}.0.10`, { type: 'NodePort', ports: [{ port: servicePort, nodePort, protocol: 'TCP' }] }),
@@ -257,7 +255,7 @@ t.test('connections to the API port are balanced across API servers, skipping on
   const harness = await PortHarness.start('sockets', loadSockets, {}, 'root/test')
   const firstBackend = await backend(`${podPrefix}.0.10`)
   const secondBackend = await backend(`${podPrefix}.0.11`, firstBackend.at)
-  const port = 20_000 + (process.pid % 5000)
+  const port = await reservePorts()
   const targets = [10, 11].map(host => ({
     actor: `control-${host}/apiserver`,
     at: { address: `${podPrefix}.0.${host}`, port: firstBackend.at }

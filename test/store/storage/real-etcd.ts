@@ -5,7 +5,7 @@ import { cpSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { canListen } from '../../../lib/cluster/free-port.js'
+import { reservePorts } from '../../reservations.js'
 import { findProgram } from './find-etcd-binaries.js'
 
 const startTimeoutMs = 60_000
@@ -52,11 +52,11 @@ export class RealEtcd {
   /** With `tls`, clients must present a certificate from that CA. Traffic between members is not encrypted. */
   static async start(etcd: string, count: number, tls?: EtcdTls): Promise<RealEtcd> {
     const directory = mkdtempSync(path.join(tmpdir(), 'kabuki-etcd-'))
-    const ports = await freePorts(2 * count)
+    const firstPort = await reservePorts(2 * count)
     const names = Array.from({ length: count }, (_, at) => `m${at}`)
-    const peer = (at: number): string => `http://127.0.0.1:${ports[count + at]}`
+    const peer = (at: number): string => `http://127.0.0.1:${firstPort + count + at}`
     const members = names.map((name, at): Member => {
-      const url = `${tls === undefined ? 'http' : 'https'}://127.0.0.1:${ports[at]}`
+      const url = `${tls === undefined ? 'http' : 'https'}://127.0.0.1:${firstPort + at}`
       const args = [
         ...['--name', name, '--data-dir', path.join(directory, name), '--log-level', 'error', '--logger', 'zap'],
         ...['--listen-client-urls', url, '--advertise-client-urls', url],
@@ -188,16 +188,4 @@ export class RealEtcd {
       await sleep(pollMs)
     }
   }
-}
-
-let portNext = 13_000 + (process.pid % 200) * 15
-
-/** Returns free TCP ports that this process has not handed out before. They are below the ephemeral range, which starts at 32,768. */
-async function freePorts(count: number): Promise<number[]> {
-  const ports: number[] = []
-  while (ports.length < count) {
-    const port = portNext++
-    if (await canListen('127.0.0.1', port)) ports.push(port)
-  }
-  return ports
 }

@@ -3,8 +3,8 @@
 
 import { load } from '../../../actors/catalog.js'
 import type { EtcdArgs } from '../../../actors/etcd.js'
-import { canListen } from '../../../lib/cluster/free-port.js'
 import { isLong } from '../../long.js'
+import { reservePorts } from '../../reservations.js'
 import { storageConformance } from './conformance.js'
 import { startSimulatedStorage } from './simulator-harness.js'
 import { startStorageOnThreads } from './threads-harness.js'
@@ -23,9 +23,7 @@ storageConformance('our store passes the conformance suite in the simulator', ()
 if (isLong)
   storageConformance('our store passes the conformance suite through its etcd API', async () => {
     // Each gateway listens on the first port plus its machine's number.
-    let firstPort = 16_000 + (process.pid % 900) * members.length // Stay below the ephemeral port range, which starts at 32,768.
-    const free = (): Promise<boolean[]> => Promise.all(members.map((_, at) => canListen('127.0.0.1', firstPort + at)))
-    while (!(await free()).every(isFree => isFree)) firstPort += members.length
+    const firstPort = await reservePorts(members.length)
     const servers = members.map((_, at) => `http://127.0.0.1:${firstPort + at}`)
     const gateway: EtcdArgs = { cluster: 'conformance', listen: { address: '127.0.0.1', firstPort } }
     const to = 'client-0/etcd-storage'
