@@ -12,10 +12,14 @@ Object.assign(globalThis, {
   requestAnimationFrame: frame => frames.set(++frameLast, frame) && frameLast,
   cancelAnimationFrame: id => frames.delete(id)
 })
+t.teardown(() => {
+  for (const name of ['requestAnimationFrame', 'cancelAnimationFrame']) Reflect.deleteProperty(globalThis, name)
+})
 
 function runFrames(count = 1) {
   for (; count > 0; count--) {
-    nowMs += 10_000 // This exceeds the maximum step per frame, so every frame advances by exactly that maximum.
+    // This exceeds the maximum step per frame, so every frame advances by exactly that maximum.
+    nowMs = Math.max(nowMs, performance.now()) + 10_000
     const due = [...frames.values()]
     frames.clear()
     for (const frame of due) frame(nowMs)

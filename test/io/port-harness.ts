@@ -23,9 +23,10 @@ import type { PortLoader, PortServices } from '../../lib/runtime/threads/service
 
 type Untyped = Record<string, (body: unknown) => unknown>
 
-/** Shared by all harnesses in this process. */
-const dataDir = path.join(os.tmpdir(), `kabuki-test-${process.pid}`)
-process.once('exit', () => fs.rmSync(dataDir, { recursive: true, force: true }))
+/** Each harness has its own data directory in this one, so that no test finds the files of an earlier test. */
+const root = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-test-'))
+let harnessCount = 0
+process.once('exit', () => fs.rmSync(root, { recursive: true, force: true }))
 
 export class PortHarness implements DispatcherHost, PortServices {
   readonly dispatcher = new Dispatcher(this)
@@ -34,7 +35,7 @@ export class PortHarness implements DispatcherHost, PortServices {
   faults: NetworkFaults = noFaults
   readonly published = new Map<string, unknown>()
   readonly portMemory: SharedArrayBuffer
-  readonly dataDir = dataDir
+  readonly dataDir = path.join(root, String(++harnessCount))
   readonly #kind: string
   readonly #owner: string
   readonly #shared = new SharedArrayBuffer(clockBytes)
@@ -130,7 +131,7 @@ export class PortHarness implements DispatcherHost, PortServices {
 
   // The members below implement `PortServices` and `DispatcherHost`.
   journal(owner: string): Journal {
-    return new Journal(path.join(dataDir, 'disks', owner), new SharedArrayBuffer(syncedBytes))
+    return new Journal(path.join(this.dataDir, 'disks', owner), new SharedArrayBuffer(syncedBytes))
   }
   onPause(): () => void {
     return () => undefined

@@ -7,7 +7,9 @@ import { skipUnlessLong } from '../../long.js'
 import { ShellTest, testTimeoutMs } from './harness.js'
 
 const warnings: string[] = []
-process.on('warning', ({ name }) => warnings.push(name))
+const recordWarning = ({ name }: Error): void => void warnings.push(name)
+process.on('warning', recordWarning)
+t.teardown(() => void process.off('warning', recordWarning))
 const shell = await ShellTest.start()
 t.teardown(() => shell.port.kill())
 

@@ -20,7 +20,7 @@ import { FakeSocket, field, frame, headerFrames, parseFrames, preface, serveOn }
 const roundsShort = 100
 const eachLongMs = 6_000
 const requestedStreams = { id: 1, stdin: true, stdout: true, stderr: false, tty: true }
-t.setTimeout(600_000)
+if (isLong) t.setTimeout(600_000)
 
 const concat = (...parts: readonly Uint8Array[]): Buffer => Buffer.concat(parts)
 const uint32 = (value: number): Buffer => Buffer.of(value >>> 24, value >>> 16, value >>> 8, value)

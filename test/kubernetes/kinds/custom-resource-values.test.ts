@@ -89,6 +89,7 @@ t.test('a custom kind does not keep its CRD object in memory', async t => {
   await turn() // A new WeakRef keeps its target alive until the current event loop turn ends.
   setFlagsFromString('--expose-gc')
   runInNewContext('gc')()
+  setFlagsFromString('--no-expose-gc')
   t.equal(definition.deref(), undefined)
   t.equal(kinds.length, 2)
 })
