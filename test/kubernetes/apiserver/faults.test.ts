@@ -3,7 +3,7 @@
 import { once } from 'node:events'
 import { connect } from 'node:http2'
 import { setTimeout as sleep } from 'node:timers/promises'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { RuleCounter, ruleCounterAddress } from '../../../lib/faults/index.js'
 import type { ApiRule } from '../../../lib/kubernetes/apiserver/index.js'
 import { ask } from '../../../lib/runtime/actor/index.js'
@@ -50,9 +50,15 @@ async function close(...watches: TestWatch[]): Promise<void> {
 }
 const fail = (code: number) => ({ is: 'fail', code }) as const
 
-t.afterEach(() => enforce())
+/** Adds a test whose rules are removed when it ends. */
+function test(title: string, body: (t: Test) => Promise<void>): void {
+  t.test(title, async t => {
+    t.teardown(() => enforce())
+    await body(t)
+  })
+}
 
-t.test("an injected failure returns upstream's Status and stores nothing", async t => {
+test("an injected failure returns upstream's Status and stores nothing", async t => {
   const denied = `configmaps is forbidden: User "${admin}" cannot create resource "configmaps" in API group "" in the namespace "default"`
   for (const [code, body] of [
     [403, { reason: 'Forbidden', message: denied }],
@@ -73,7 +79,7 @@ t.test("an injected failure returns upstream's Status and stores nothing", async
   await until('the watch is rejected', () => watch.rejection?.status === 429)
 })
 
-t.test('a fault rule matches only requests that satisfy all its conditions', async t => {
+test('a fault rule matches only requests that satisfy all its conditions', async t => {
   const deployment = '/apis/apps/v1/namespaces/shop/deployments/web'
   const table: readonly [Omit<ApiRule, 'id' | 'effect'>, string, boolean][] = [
     [{}, path, true],
@@ -128,7 +134,7 @@ t.test('a fault rule matches only requests that satisfy all its conditions', asy
   t.strictSame(counter.counts, { [ruleId]: { hits: 0, held: 0 } })
 })
 
-t.test('the fault options `nth`, `times` and `share` select which requests fail, counting across all API servers', async t => {
+test('the fault options `nth`, `times` and `share` select which requests fail, counting across all API servers', async t => {
   const statuses = async (...rules: Omit<ApiRule, 'id'>[]): Promise<string> => {
     await enforce(...rules)
     let all = ''
@@ -150,7 +156,7 @@ t.test('the fault options `nth`, `times` and `share` select which requests fail,
   t.not(await statuses({ share: 0.5, seed: 2, effect }), pattern)
 })
 
-t.test('the `lose` fault drops the response to a write, but the write is stored', async t => {
+test('the `lose` fault drops the response to a write, but the write is stored', async t => {
   await enforce({ effect: { is: 'lose', by: 'timeout' } })
   t.hasStrict(await create('lost-1'), { status: 504, body: { reason: 'Timeout' } })
   await enforce({ effect: { is: 'lose', by: 'reset' } })
@@ -160,7 +166,7 @@ t.test('the `lose` fault drops the response to a write, but the write is stored'
 })
 
 for (const at of ['before', 'after'] as const)
-  t.test(`a request is held ${at} its commit`, async t => {
+  test(`a request is held ${at} its commit`, async t => {
     await enforce({ effect: { is: 'wait', at } })
     const creating = create(`held-${at}`)
     await waitUntilHeld(1)
@@ -169,8 +175,10 @@ for (const at of ['before', 'after'] as const)
     t.equal(counter.counts[ruleId]?.held, 1)
     await tell('release', { id: ruleId })
     t.equal((await creating).status, 201)
-    const late = await requestOverHttps(cluster, { path: `${path}?timeout=200ms`, body: { metadata: { name: `late-${at}` } } })
-    t.hasStrict(late, { status: 504, body: { reason: 'Timeout' } })
+    await waitUntilHeld(0)
+    const late = requestOverHttps(cluster, { path: `${path}?timeout=200ms`, body: { metadata: { name: `late-${at}` } } })
+    await cluster.host.withClockStopped(() => waitUntilHeld(1))
+    t.hasStrict(await late, { status: 504, body: { reason: 'Timeout' } })
     t.equal(await isStored(`late-${at}`), at === 'after')
     await waitUntilHeld(0)
     const healed = create(`healed-${at}`)
@@ -185,7 +193,7 @@ for (const [effect, status, isCommitted] of [
   [{ is: 'wait', at: 'before' }, 200, false],
   [{ is: 'wait', at: 'after' }, 200, true]
 ] as const)
-  t.test(`a rule with \`changes\` counts only writes that change something: ${JSON.stringify(effect)}`, async t => {
+  test(`a rule with \`changes\` counts only writes that change something: ${JSON.stringify(effect)}`, async t => {
     const name = `changing-${ruleCount}`
     const put = (value: string, extra = {}, query = '') =>
       cluster.put(`${path}/${name}${query}`, { metadata: { name, ...extra }, data: { value } }, component)
@@ -208,7 +216,7 @@ for (const [effect, status, isCommitted] of [
     t.strictSame([await stored(), counter.counts[ruleId]?.hits], [status === 500 ? 'a' : 'b', 1])
   })
 
-t.test('a delayed request succeeds after the delay', async t => {
+test('a delayed request succeeds after the delay', async t => {
   await enforce({ effect: { is: 'wait', at: 'before', delayMs: 50 } })
   const startMs = performance.now()
   t.equal((await create('delayed')).status, 201)
@@ -217,7 +225,7 @@ t.test('a delayed request succeeds after the delay', async t => {
 
 const namesOf = ({ items }: { items: { metadata: { name: string } }[] }): string[] => items.map(({ metadata }) => metadata.name)
 
-t.test('the `stale` fault serves a list with resourceVersion=0 from an older revision', async t => {
+test('the `stale` fault serves a list with resourceVersion=0 from an older revision', async t => {
   await store('stale-gone')
   await store('stale-changed')
   const before = (await requestOverHttps(cluster, { path })).body
@@ -246,7 +254,7 @@ async function watchFromNow(from = component, extra = ''): Promise<TestWatch> {
   return watch
 }
 
-t.test('the `hold` fault withholds watch events, and `release` delivers all of them', async t => {
+test('the `hold` fault withholds watch events, and `release` delivers all of them', async t => {
   const [early, unaffected] = [await watchFromNow(), await watchFromNow('root/test')]
   await enforce({ resource: 'configmaps', effect: { is: 'watch', how: 'hold' } })
   const later = await watchFromNow()
@@ -261,7 +269,7 @@ t.test('the `hold` fault withholds watch events, and `release` delivers all of t
   await close(early, later, unaffected)
 })
 
-t.test('a server confirms a rule only once it has applied the rule to the open watches', async t => {
+test('a server confirms a rule only once it has applied the rule to the open watches', async t => {
   const { host } = cluster
   const watch = await watchFromNow()
   const rules = [{ id: 'slow', effect: { is: 'watch', how: 'hold' } }]
@@ -285,7 +293,7 @@ t.test('a server confirms a rule only once it has applied the rule to the open w
   await close(watch)
 })
 
-t.test('with overlapping `hold` faults, watch events are withheld until the last fault ends', async t => {
+test('with overlapping `hold` faults, watch events are withheld until the last fault ends', async t => {
   const watch = await watchFromNow()
   const [short, long] = ['short', 'long'].map(id => ({ id, effect: { is: 'watch', how: 'hold' } }))
   const apiservers = ['control-0/apiserver']
@@ -302,7 +310,7 @@ t.test('with overlapping `hold` faults, watch events are withheld until the last
   await close(watch)
 })
 
-t.test('a request that one fault rule delays is still subject to later rules', async t => {
+test('a request that one fault rule delays is still subject to later rules', async t => {
   for (const changes of [false, true]) {
     await enforce({ user: admin, changes, effect: { is: 'wait', at: 'before', delayMs: 1 } }, { user: admin, changes, effect: fail(500) })
     t.equal((await create('hidden')).status, 500)
@@ -314,7 +322,7 @@ t.test('a request that one fault rule delays is still subject to later rules', a
   }
 })
 
-t.test('a watch that overflows its buffer during a `hold` fault delivers the buffered events and then ends', async t => {
+test('a watch that overflows its buffer during a `hold` fault delivers the buffered events and then ends', async t => {
   const watch = await watchFromNow()
   await enforce({ effect: { is: 'watch', how: 'hold' } })
   await waitUntilHeld(1)
@@ -326,19 +334,21 @@ t.test('a watch that overflows its buffer during a `hold` fault delivers the buf
   t.strictSame([watch.types, watch.ended], [names.slice(0, 17).map(name => `ADDED ${name}`), 'end'])
 })
 
-t.test('a delayed watch delivers its events in order before it ends', async t => {
+test('a delayed watch delivers its events in order before it ends', async t => {
   await enforce({ effect: { is: 'watch', how: 'hold', delayMs: 50 } })
-  const watch = await watchFromNow(component, '&timeoutSeconds=1&allowWatchBookmarks=true')
-  const startMs = performance.now()
-  await store('late-1')
+  const { watch, startMs } = await cluster.host.withClockStopped(async () => {
+    const watch = await watchFromNow(component, '&timeoutSeconds=1&allowWatchBookmarks=true')
+    await store('late-1')
+    return { watch, startMs: cluster.host.nowMs() }
+  })
   await until('the event arrives', () => watch.events.length > 0)
-  t.ok(performance.now() - startMs >= 50)
+  t.ok(cluster.host.nowMs() - startMs >= 50)
   await waitUntilHeld(0)
   await until('the watch ends', () => watch.ended !== undefined)
   t.strictSame([watch.types, watch.ended], [['ADDED late-1', 'BOOKMARK'], 'end'])
 })
 
-t.test('a watch delivers nothing during a `silence` fault, and ends when the fault is removed', async t => {
+test('a watch delivers nothing during a `silence` fault, and ends when the fault is removed', async t => {
   const [watch, leaving] = [await watchFromNow(), await watchFromNow()]
   await enforce({ effect: { is: 'watch', how: 'silence' } })
   await waitUntilHeld(2)
@@ -350,7 +360,7 @@ t.test('a watch delivers nothing during a `silence` fault, and ends when the fau
   t.strictSame([watch.types, watch.ended], [[], 'end'])
 })
 
-t.test('a watch misses events during a `gap` fault, and ends with 410 when the fault is removed', async t => {
+test('a watch misses events during a `gap` fault, and ends with 410 when the fault is removed', async t => {
   const [watch, unchanged] = [
     await watchFromNow(),
     await watchFromNow(component, '&fieldSelector=metadata.name=none&allowWatchBookmarks=true')
@@ -366,7 +376,7 @@ t.test('a watch misses events during a `gap` fault, and ends with 410 when the f
   t.strictSame([watch.events.map(({ type, object }) => [type, object.code]), watch.ended], [[['ERROR', 410]], 'end'])
 })
 
-t.test('the `expire` fault sends 410 only to watches that start before the given revision', async t => {
+test('the `expire` fault sends 410 only to watches that start before the given revision', async t => {
   const old = await watchFromNow()
   const before = Number((await store('compacted')).body.metadata.resourceVersion)
   await enforce({ effect: { is: 'watch', how: 'expire', before } })
@@ -383,7 +393,7 @@ for (const [how, ended, codes, resetCode] of [
   ['reset', 'failed: down', [], 2],
   ['expire', 'end', [410], 0]
 ] as const)
-  t.test(`--watch ${how} affects both open and new watches`, async t => {
+  test(`--watch ${how} affects both open and new watches`, async t => {
     const { caPem, admin } = cluster.pki as NonNullable<typeof cluster.pki>
     const session = connect(`https://127.0.0.1:${cluster.port}`, { ca: caPem, cert: admin.certPem, key: admin.keyPem })
     t.teardown(() => session.destroy())

@@ -10,6 +10,8 @@ export class TestHost implements DispatcherHost {
   #lastIncarnation = 0
   #ticking = false
   #aheadMs = 0
+  #behindMs = 0
+  #stoppedAtMs: number | undefined
   #timer: NodeJS.Timeout | undefined
 
   constructor(ports: Readonly<Record<string, PortFactory>> = {}) {
@@ -17,7 +19,19 @@ export class TestHost implements DispatcherHost {
   }
 
   nowMs(): number {
-    return performance.now()
+    return this.#stoppedAtMs ?? performance.now() - this.#behindMs
+  }
+  /** Stops the actors' real clock while `work` runs, so that a short timeout cannot expire however slow the machine is. */
+  async withClockStopped<V>(work: () => Promise<V>): Promise<V> {
+    const stoppedAtMs = this.nowMs()
+    this.#stoppedAtMs = stoppedAtMs
+    try {
+      return await work()
+    } finally {
+      this.#behindMs = performance.now() - stoppedAtMs
+      this.#stoppedAtMs = undefined
+      this.scheduleDrain()
+    }
   }
   clusterMs(): number {
     return Date.now() + this.#aheadMs

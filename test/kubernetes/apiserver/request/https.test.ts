@@ -2,6 +2,7 @@
 // watches and the real kubectl.
 
 import { X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { type ClientHttp2Session, connect } from 'node:http2'
 import { get } from 'node:https'
@@ -318,19 +319,22 @@ t.test('a watch streams objects or tables, and a slow reader receives every even
     })
     return watchState
   }
-  const path = '/api/v1/namespaces/kube-public/configmaps'
-  const plain = openWatch(`${path}?watch=1&timeoutSeconds=2`)
-  const tables = openWatch(`${path}?watch=1`, table)
-  const padding = 'x'.repeat(100_000)
-  for (let index = 0; index < 30; index++) await cluster.post(path, { metadata: { name: `m${index}` }, data: { padding } })
-  const pausedWatch = openWatch(`${path}?watch=1`)
-  pausedWatch.stream.pause()
   const parseEvents = (watchState: { text: string }): { type: string; object: { kind: string; metadata: { name: string } } }[] =>
     watchState.text
       .split('\n')
       .slice(0, -1)
       .map(line => JSON.parse(line))
-  await cluster.until('both watches receive all events', () => parseEvents(plain).length === 30 && parseEvents(tables).length === 30)
+  const path = '/api/v1/namespaces/kube-public/configmaps'
+  const plain = openWatch(`${path}?watch=1&timeoutSeconds=2`)
+  const tables = openWatch(`${path}?watch=1`, table)
+  const padding = 'x'.repeat(100_000)
+  await cluster.host.withClockStopped(async () => {
+    for (let index = 0; index < 30; index++) await cluster.post(path, { metadata: { name: `m${index}` }, data: { padding } })
+    await cluster.until('both watches receive all events', () => parseEvents(plain).length === 30 && parseEvents(tables).length === 30)
+  })
+  const pausedWatch = openWatch(`${path}?watch=1`)
+  pausedWatch.stream.pause()
+  await once(pausedWatch.stream, 'response')
   t.hasStrict(parseEvents(tables)[0], { type: 'ADDED', object: { kind: 'Table', rows: [{ cells: ['m0', 1] }] } })
   pausedWatch.stream.resume()
   await cluster.until('the resumed watch receives 3 MB of initial events', () => parseEvents(pausedWatch).length === 30)
