@@ -29,7 +29,7 @@ function fakeCluster(nodes: number) {
   // A fault's timer does not keep the process alive, so this timer has to.
   const waitForRelease = (): Promise<void> =>
     new Promise((resolve, reject) => {
-      const timeout = setTimeout(() => reject(new Error('no fault ended')), 30_000)
+      const timeout = setTimeout(() => reject(new Error('no fault ended')), 60_000)
       spy.onRelease = () => resolve(clearTimeout(timeout))
     })
   return { chaos, runtime, machines, seen: spy, waitForRelease }

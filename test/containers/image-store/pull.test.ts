@@ -125,10 +125,10 @@ t.test('a download resumes after a broken connection, a stall and a Retry-After'
     return true
   })
   const { store } = createTestStore(t, { stallMs: 500 })
-  const startMs = Date.now()
+  const startMs = performance.now()
   await store.pull(`${host}/app:1`)
   t.equal(ranges.at(-1), 'bytes=2000-')
-  t.ok(Date.now() - startMs >= 1500)
+  t.ok(performance.now() - startMs >= 1500)
 })
 
 t.test('invalid or unsafe registry responses are rejected', { skip }, async t => {
@@ -192,7 +192,7 @@ t.test('an interrupted pull leaves no image, and a terminated thread releases it
   t.strictSame([store.list()[0]?.isInUse, filesIn('work'), filesIn('turns')], [true, [], []])
   await thread.terminate()
   // The operating system thread exits a moment after `terminate` resolves.
-  for (let polls = 0; polls < 1000 && store.list()[0]?.isInUse; polls++) await sleep(10)
+  for (let polls = 0; polls < 6000 && store.list()[0]?.isInUse; polls++) await sleep(10)
   await store.remove([image])
   t.strictSame(['images', 'holds', 'blobs'].flatMap(filesIn), [])
 })

@@ -274,17 +274,19 @@ t.test('signals terminate a script or run its traps', async t => {
     t.equal(result.stdout, stdout, script)
     t.hasStrict(result.exit, exit, script)
   }
-  const ignoring = await shell.startScript('trap "" TERM; echo up; sleep 0.05; echo still')
+  const ignoring = await shell.startScript('trap "" TERM; trap "n=1" INT; echo up; while [ -z "$n" ]; do sleep 0.01; done; echo still')
   await shell.until(ignoring, result => result.stdout === 'up\n')
-  await shell.port.askOrThrow('signal', { id: ignoring, signal: 'SIGTERM' })
+  for (const signal of ['SIGTERM', 'SIGINT']) await shell.port.askOrThrow('signal', { id: ignoring, signal })
   t.hasStrict(await shell.until(ignoring, result => result.exit !== undefined), { stdout: 'up\nstill\n', exit: { code: 0 } })
   t.strictSame(await shell.port.ask('signal', { id: 99_999, signal: 'SIGTERM' }), { ok: true, value: false })
 })
 
 t.test("sleep follows the cluster's clock", async t => {
+  const shell = await ShellTest.start() // This shell has no timers of other scripts.
+  t.teardown(() => shell.port.kill())
   const id = await shell.startScript('echo up; sleep 3600; date -u +%H; sleep 1d')
-  await shell.until(id, result => result.stdout === 'up\n')
-  await new Promise(resolve => setTimeout(resolve, 20))
+  const isSleeping = (): boolean => Number.isFinite(shell.port.dispatcher.dueMs('cluster'))
+  await shell.until(id, result => result.stdout === 'up\n' && isSleeping())
   shell.port.setClock(Math.ceil(Date.now() / 86_400_000) * 86_400_000 + 5 * 3_600_000, 1)
   t.hasStrict(await shell.until(id, result => result.stdout.length > 3), { stdout: 'up\n05\n' })
   await shell.port.askOrThrow('signal', { id, signal: 'SIGKILL' })

@@ -191,13 +191,20 @@ t.test('a change of a long value shows only the changed part', async t => {
   t.strictSame(factChanges({}, { constructor: 1 }), [{ name: 'constructor', before: undefined, after: '1' }])
 })
 
-t.test('the diagram of 100,000 records is built quickly and has only the latest rows', async t => {
+t.test('the diagram of 100,000 records reads only the latest messages, and has only the latest rows', async t => {
   const changes = Array.from({ length: 20_000 }, (_, n) => actorState(10 * n + 5, 'a', { n }))
   const history = historyFrom([...started, ...heartbeats(0, 20_000), ...changes, verdict(199_995, 'a/x')].sort((a, b) => a.atUs - b.atUs))
-  const startMs = performance.now()
+  const read = new Set<object>()
+  for (const message of history.messages) {
+    const { kind } = message
+    const get = () => {
+      read.add(message)
+      return kind
+    }
+    Object.defineProperty(message, 'kind', { get })
+  }
   const { rows, hasEarlier } = buildSequence(history, defaults)
-  const tookMs = performance.now() - startMs
-  t.ok(tookMs < 2_000, `the diagram is built within 2 s (took ${Math.round(tookMs)} ms)`)
+  t.ok(read.size > 0 && read.size < history.messages.length / 10, `it reads ${read.size} of ${history.messages.length} messages`)
   t.strictSame([rows.length, hasEarlier], [defaults.rowsMax, true])
   t.strictSame(buildSequence(history, { ...defaults, rowsMax: 200 }).rows.slice(-defaults.rowsMax), rows, 'earlier rows are added above')
 })

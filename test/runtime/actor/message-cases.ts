@@ -87,8 +87,10 @@ export const messageCases: readonly SemanticsCase[] = [
     async run(t, h) {
       await h.start(a)
       await h.start(b)
+      await h.start('m2/c', 'puppet', {}, b)
       await h.pause({ actor: b })
-      await play(h, a, { do: 'ask', to: b, type: 'hold', timeoutMs: 10, tag: 'stale' })
+      // The reply from b's neighbour proves that the ask has arrived, and has started to age.
+      await playAndFlush(h, a, 'm2/c', { do: 'ask', to: b, type: 'hold', timeoutMs: 10, tag: 'stale' })
       t.hasStrict(await awaitOutcome(h, 'stale'), { code: 'timeout', definite: false })
       await h.pass(30)
       await h.resume({ actor: b })

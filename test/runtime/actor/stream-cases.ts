@@ -1,6 +1,6 @@
 // Test cases for streams: credit, buffer limits, completion, failures, and the death of either side.
 
-import { type Harness, linesOf, play, type SemanticsCase } from './harness.js'
+import { type Harness, linesOf, loggedTexts, play, playAndFlush, type SemanticsCase } from './harness.js'
 
 const a = 'm1/a'
 const b = 'm2/b'
@@ -140,8 +140,17 @@ export const streamCases: readonly SemanticsCase[] = [
       await startBoth(h)
       await play(h, a, { do: 'open', to: b, body: { items: unlimited, how: 'flow' }, window: 4, tag: 'f' })
       await h.until('items', () => receivedItems(h).length > 8)
+      // While the consumer is paused, the producer spends all its credit. The items for any further credit are then lost.
+      await h.start('m1/c', 'puppet', {}, a)
+      await h.pause({ actor: a })
+      await playAndFlush(h, 'm1/c', b)
+      await playAndFlush(h, 'm1/c', b)
       await h.setLinks({ 'm2>m1': { loss: 1 } })
-      await h.pass(20)
+      await h.resume({ actor: a })
+      await play(h, a)
+      await play(h, a, { do: 'tell', to: b, text: 'sent after the credit' })
+      await h.until('the producer has the credit', () => loggedTexts(h, b).length === 1)
+      await h.ask(b, 'echo', 'x')
       await h.setLinks({})
       const before = receivedItems(h).length
       t.equal(linesOf(h, a, 'failed').length, 0, 'the consumer keeps waiting, because the loss is not detectable yet')
