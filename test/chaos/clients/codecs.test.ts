@@ -7,6 +7,7 @@ import { createServer } from 'node:net'
 import { createInterface } from 'node:readline'
 import t from 'tap'
 import { jsonCodec, OutputBuffer, shellCodec } from '../../../lib/chaos/clients/codecs.js'
+import { skipUnlessUnixShell } from '../../prerequisites.js'
 
 const add = { f: 'add', value: 7, process: 0 } as const
 const read = { f: 'read', value: null, process: 0 } as const
@@ -41,16 +42,12 @@ t.test('a response is one line of JSON for the pending operation', async t => {
   for (const [request, line, reason] of mistakes) t.match(decode(jsonCodec, request, `${line}\n`), { kind: 'invalid', reason })
 })
 
-t.test(
-  'a command can quote, read its input, redirect and exit without harming the shell',
-  { skip: process.platform === 'win32' },
-  async t => {
-    const input = shellCodec.encode({ ...add, script: `cat; printf '%s' "it's"\necho no >&2; exec 2>/dev/null; exit 13 # done` })
-    const { stdout, stderr } = spawnSync('sh', { input, encoding: 'utf8' })
-    t.strictSame(decode(shellCodec, add, stdout, stderr, 1), { kind: 'command', code: 13, stdout: "it's", stderr: 'no\n' })
-    t.equal(decode(shellCodec, add, stdout), undefined)
-  }
-)
+t.test('a command can quote, read its input, redirect and exit without harming the shell', { skip: skipUnlessUnixShell }, async t => {
+  const input = shellCodec.encode({ ...add, script: `cat; printf '%s' "it's"\necho no >&2; exec 2>/dev/null; exit 13 # done` })
+  const { stdout, stderr } = spawnSync('sh', { input, encoding: 'utf8' })
+  t.strictSame(decode(shellCodec, add, stdout, stderr, 1), { kind: 'command', code: 13, stdout: "it's", stderr: 'no\n' })
+  t.equal(decode(shellCodec, add, stdout), undefined)
+})
 
 t.test('the example client in Node keeps its connection, and tells failed from indeterminate writes', async t => {
   for (const name of ['client.mjs', 'client.py']) t.ok(readFileSync(`examples/databases/clients/${name}`, 'utf8').split('\n').length < 40)
