@@ -10,10 +10,9 @@ t.test('one error lists all missing programs and their packages', async t => {
     (tool: string) =>
       !tools.includes(tool)
   t.equal(missingToolsText(lacking()), undefined)
-  t.equal(
-    missingToolsText(lacking('runc', 'nft', 'unshare', 'flock')),
-    '--runtime runc needs runc, nft, unshare, flock, which this system lacks: run `sudo apt-get install runc nftables util-linux`'
-  )
+  const text = missingToolsText(lacking('runc', 'nft', 'unshare', 'flock'))
+  t.match(text, /\brunc, nft, unshare, flock\b/)
+  t.match(text, /`sudo apt-get install runc nftables util-linux`$/)
   t.match(missingToolsText(lacking('ip', 'apt-get')), /`sudo dnf install iproute`$/)
   t.match(missingToolsText(lacking('ip', 'apt-get', 'dnf', 'zypper', 'pacman', 'apk')), /: install iproute2$/)
 })

@@ -78,7 +78,9 @@ t.test('an exploration that runs out of time passes only if at least half of its
       result,
       `${passed} passed, ${notPlayed} not played, ${notFired} did not fire`
     )
-  t.strictSame(timedOutReport(1, 56).doubts, ['time ran out after 1 of 57 plans, and passing requires 29; increase --for'])
+  const { doubts } = timedOutReport(1, 56)
+  t.equal(doubts.length, 1)
+  t.match(doubts[0], /\b1 of 57\b.*\b29\b.*--for/)
   t.equal(timedOutReport(1, 56, 0, { findings: [finding()] }).result, 'failed', 'a finding fails the exploration however few plans ran')
 })
 

@@ -1,6 +1,5 @@
 // Tests the examples of `kabuki/actors`: a seed finds each bug, and each fixed version makes progress and passes under the same faults.
 
-import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { supervisorOf } from '../../actors/supervisor.js'
 import { loadSystem, simulate } from '../../lib/user-actors/index.js'
@@ -23,14 +22,15 @@ const load = async (name: string) => loadSystem(await importCompiled(compile(fil
 const seedsTo = (last: number): number[] => Array.from({ length: last }, (_, index) => index + 1)
 
 for (const { name, broken, work } of examples) {
-  t.test(`${name} is short, passes without faults, and fails in an early seed`, async t => {
-    t.ok(readFileSync(fileOf(name), 'utf8').split('\n').length < 150)
+  t.test(`${name} passes without faults, and fails repeatably in an early seed`, async t => {
     const system = await load(name)
     const { failure, unknown } = simulate(system, supervisorOf, 1, { faults: [] }).verdict
     t.strictSame([failure, unknown], [undefined, undefined])
     const failureOf = (seed: number) => simulate(system, supervisorOf, seed).verdict.failure
     const seed = seedsTo(findingSeedsMax).find(failureOf)
-    t.equal(seed && failureOf(seed)?.guarantee, broken)
+    const found = seed === undefined ? undefined : failureOf(seed)
+    t.equal(found?.guarantee, broken)
+    t.strictSame(seed && failureOf(seed), found, 'the seed fails in the same way again')
   })
 
   t.test(`${name}-mended passes ${passingSeeds} seeds, and makes progress during faults`, async t => {

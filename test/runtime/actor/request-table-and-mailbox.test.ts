@@ -17,18 +17,15 @@ const ask = (from: string, incarnation: number, id: number): Envelope => ({
 })
 const nameOf = ({ from, life: incarnation, id }: RequestKey): string => `${id} ${incarnation} ${from}`
 
-/** Builds requests from several incarnations, some of which have the same hash in `IncomingRequests`. */
+/** Builds groups of requests that differ only in their caller, or in bits that a 32-bit hash of the numbers cannot hold. */
 function collidingRequests(): Envelope[] {
-  const hash = (incarnation: number): number => Math.imul(incarnation, 0x9e3779b1)
-  const all: Envelope[] = []
-  for (let incarnation = 1; all.length < 40; incarnation++) {
-    for (const other of [incarnation + 1, incarnation + 2]) {
-      const id = (hash(incarnation) ^ hash(other) ^ 7) | 0
-      if (id > 0) all.push(ask('m/b', incarnation, 7), ask('m/c', other, id))
-    }
-    all.push(ask('m/b', incarnation, 8))
-  }
-  return all
+  const beyond32Bits = 2 ** 32
+  return Array.from({ length: 10 }, (_, at) => at + 1).flatMap(incarnation => [
+    ask('m/b', incarnation, 7),
+    ask('m/c', incarnation, 7),
+    ask('m/b', incarnation + beyond32Bits, 7),
+    ask('m/b', incarnation, 7 + beyond32Bits)
+  ])
 }
 
 t.test('the request table behaves like a Map even when hashes collide', async t => {
