@@ -38,10 +38,23 @@ export const messageCases: readonly SemanticsCase[] = [
     async run(t, h) {
       await h.start(a)
       await h.start(b)
-      await play(h, a, { do: 'ask', to: b, type: 'later', body: { delayMs: 500, text: 'late' }, timeoutMs: 10, tag: 'late' })
-      t.hasStrict(await awaitOutcome(h, 'late'), { code: 'timeout', definite: false })
-      await h.pass(550)
-      t.equal(h.lines().filter(line => line.event === 'outcome').length, 1)
+      // On a busy machine, an ask can expire before b handles it. There is no reply then, so the next ask waits longer.
+      const tags: string[] = []
+      for (let timeoutMs = 10; linesOf(h, b, 'held').length === 0; timeoutMs *= 2) {
+        const tag = `late after ${timeoutMs} ms`
+        tags.push(tag)
+        await play(h, a, { do: 'ask', to: b, type: 'hold', timeoutMs, tag })
+        t.hasStrict(await awaitOutcome(h, tag), { code: 'timeout', definite: false })
+        await playAndFlush(h, b, a)
+      }
+      await h.ask(b, 'release', 'late')
+      await playAndFlush(h, a, b)
+      const reportedTags = linesOf(h, a, 'outcome').map(line => String(line.fields.tag))
+      t.strictSame(
+        reportedTags.filter(tag => tag.startsWith('late')),
+        tags,
+        'each ask has exactly one outcome'
+      )
       const remaining = await h.ask(a, 'left', undefined, 60_000)
       t.ok(remaining.ok && remaining.value > 0 && remaining.value <= 60_000, 'the handler sees the remaining timeout of the caller')
     }
