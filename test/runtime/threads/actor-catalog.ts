@@ -1,6 +1,7 @@
 // The actor catalog for tests of the threaded runtime. It has the actors of the semantics suite, a supervisor, a trace
 // reader and an actor that misbehaves on request.
 
+import { existsSync } from 'node:fs'
 import { supervisorOf } from '../../../actors/supervisor.js'
 import type { RosterModule } from '../../../lib/cluster/index.js'
 import { tracePort } from '../../../lib/io/trace/index.js'
@@ -16,12 +17,16 @@ import {
 } from '../../../lib/runtime/actor/index.js'
 import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
 import * as castRoster from '../actor/host-actor-catalog.js'
+import type { PuppetRef } from '../actor/test-actors.js'
 
 export interface MisbehavingProtocol {
   /** Never ends its turn. */
   hang(): void
-  /** Blocks the actor's thread for `ms`. */
-  stall(ms: number): void
+  /**
+   * Asks a puppet to log `served` within `timeoutMs`, and then to log `reached`. As soon as both asks are sent, the thread
+   * blocks until the file `gate` exists. The outcome of the first ask is logged.
+   */
+  fallBehind(job: { readonly to: string; readonly timeoutMs: number; readonly gate: string }): void
   /** Leaks memory for this many turns. */
   hoard(turns: number): void
   /** Throws outside of any turn. */
@@ -64,6 +69,12 @@ function* askAndCount(to: Ref<MisbehavingProtocol>, timeoutMs: number, outcomes:
   outcomes[code] = (outcomes[code] ?? 0) + 1
 }
 
+function blockUntilExists(file: string): void {
+  const neverNotified = new Int32Array(new SharedArrayBuffer(4))
+  const untilMs = performance.now() + 60_000
+  while (!existsSync(file) && performance.now() < untilMs) Atomics.wait(neverNotified, 0, 0, 5)
+}
+
 const cyclic = (): unknown => {
   const knot: { self?: unknown } = {}
   knot.self = knot
@@ -79,7 +90,20 @@ const trouble: Actor<MisbehavingProtocol, void, State> = {
     hang() {
       for (;;);
     },
-    stall: (_ctx, _state, ms) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms),
+    fallBehind(ctx, _state, { to, timeoutMs, gate }) {
+      function* askToLog(text: string, timeoutMs: number): Flow<void> {
+        const reply = yield* ask(to as PuppetRef, timeoutMs, 'play', [{ do: 'log', text }])
+        ctx.log(text, { code: reply.ok ? 'answered' : reply.error.code })
+      }
+      function* askAndBlock(): Flow<void> {
+        // A batch that a timer started always sends its messages when it ends, and microtasks run directly after that.
+        yield* sleep('real', 1)
+        ctx.run(askToLog('served', timeoutMs))
+        ctx.run(askToLog('reached', 60_000))
+        queueMicrotask(() => blockUntilExists(gate))
+      }
+      ctx.run(askAndBlock())
+    },
     hoard(ctx, state, turns) {
       state.kept.push(Array.from({ length: 2000 }, (_, i) => ({ i, text: `${turns} ${i}` })))
       if (turns > 0) ctx.tell(ctx.self, 'hoard', turns - 1)

@@ -1,5 +1,7 @@
 import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
 import { type AddressInfo, connect, createServer } from 'node:net'
+import { join } from 'node:path'
 import t from 'tap'
 import type { SupervisorProtocol } from '../../../actors/supervisor.js'
 import type { Ref } from '../../../lib/runtime/actor/index.js'
@@ -9,12 +11,12 @@ import { linesOf, loggedTexts, play, playAndFlush } from '../actor/harness.js'
 import type { MisbehavingProtocol } from './actor-catalog.js'
 import { bundle } from './bundle.js'
 import { HostHarness } from './harness-for-actor-semantics.js'
+import { ManualWatchdog } from './manual-watchdog.js'
 
 const a = 'm1/a'
 const b = 'm2/b'
 const misbehaving = b as Ref<MisbehavingProtocol>
 const timeoutMs = 60_000
-const hungAfterMs = 1_500 // This is long enough for a slow machine, where threads have to wait for a CPU.
 const bundled = bundle('./actor-catalog.js')
 
 type Body = (t: import('tap').Test, h: HostHarness) => Promise<void>
@@ -24,6 +26,26 @@ const test = (name: string, body: Body, options: Partial<RuntimeOptions> = {}): 
     const h = await HostHarness.start({ ...(await bundled), ...options })
     try {
       await body(t, h)
+    } finally {
+      await h.close()
+    }
+  })
+}
+
+/** Runs a test in which the watchdog's time passes only during `exceedLimit`. Meanwhile, the thread of `a` is paused to protect it. */
+function testWithWatchdog(
+  name: string,
+  body: (t: import('tap').Test, h: HostHarness, exceedLimit: () => Promise<void>) => Promise<void>
+): void {
+  t.test(name, async t => {
+    const watchdog = new ManualWatchdog()
+    const h = await watchdog.startHarness(await bundled)
+    try {
+      await body(t, h, async () => {
+        await h.pause({ thread: a })
+        watchdog.exceedLimit()
+        await h.resume({ thread: a })
+      })
     } finally {
       await h.close()
     }
@@ -98,8 +120,16 @@ const deaths: Readonly<Record<string, { actor?: string; reason: RegExp; kill(h: 
     actor: 'trouble',
     reason: /^memory$/,
     kill: h => h.runtime.call(misbehaving, timeoutMs, 'hoard', 100_000)
-  },
-  'a turn without end': { actor: 'trouble', reason: /^hung$/, kill: h => h.runtime.call(misbehaving, timeoutMs, 'hang') }
+  }
+}
+
+async function assertExit(t: import('tap').Test, h: HostHarness, reason: RegExp): Promise<void> {
+  await h.until('the monitor is notified', () => exitReasons(h, b).length > 0)
+  t.match(exitReasons(h, b), [reason])
+  await h.until('the thread is gone', () => h.runtime.where.named(b) === undefined)
+  t.equal(h.runtime.threadOf(b), undefined)
+  await h.start(b)
+  t.hasStrict(await h.ask(b, 'echo', 'again'), { ok: true, value: 'again' })
 }
 
 for (const [cause, { actor = 'puppet', reason, kill }] of Object.entries(deaths)) {
@@ -108,16 +138,21 @@ for (const [cause, { actor = 'puppet', reason, kill }] of Object.entries(deaths)
     async (t, h) => {
       await startAndMonitor(h, actor)
       void kill(h).catch(() => undefined)
-      await h.until('the monitor is notified', () => exitReasons(h, b).length > 0)
-      t.match(exitReasons(h, b), [reason])
-      await h.until('the thread is gone', () => h.runtime.where.named(b) === undefined)
-      t.equal(h.runtime.threadOf(b), undefined)
-      await h.start(b)
-      t.hasStrict(await h.ask(b, 'echo', 'again'), { ok: true, value: 'again' })
+      await assertExit(t, h, reason)
     },
-    { heapBudgetBytes: 48 << 20, hungAfterMs: cause === 'a turn without end' ? 2_000 : 60_000 }
+    { heapBudgetBytes: 48 << 20, hungAfterMs: 60_000 }
   )
 }
+
+testWithWatchdog('a monitor learns why an actor in another thread exited: a turn without end', async (t, h, exceedLimit) => {
+  await startAndMonitor(h, 'trouble')
+  void h.runtime.call(misbehaving, timeoutMs, 'hang')
+  await h.until('the watchdog kills the thread', async () => {
+    await exceedLimit()
+    return exitReasons(h, b).length > 0
+  })
+  await assertExit(t, h, /^hung$/)
+})
 
 test("an actor's failure to start is reported to the caller or to its supervisor", async (t, h) => {
   await h.start(a)
@@ -196,19 +231,28 @@ test("when a link's window is full, asks are rejected immediately and tells beco
 
 test('a thread that has fallen behind reads the replies that have arrived before it times out their asks', async (t, h) => {
   await h.start(a, 'trouble')
-  await h.start(b, 'trouble')
+  await h.start(b)
   const sender = a as Ref<MisbehavingProtocol>
-  const outcomeCounts = async () => {
-    const outcomes = await h.runtime.call(sender, timeoutMs, 'tally')
-    return outcomes.ok ? outcomes.value : {}
-  }
+  const directory = t.testdir()
   await h.runtime.call(sender, timeoutMs, 'flood', { to: b, asks: 1, tells: 0, timeoutMs })
-  await h.until('the link is established', async () => (await outcomeCounts()).answered === 1)
-  await h.pause({ thread: b })
-  await h.runtime.call(sender, timeoutMs, 'flood', { to: b, asks: 1, tells: 0, timeoutMs: 1_000 })
-  await Promise.all([h.runtime.call(sender, timeoutMs, 'stall', 2_000), h.pass(100).then(() => h.resume({ thread: b }))])
-  await h.until('both asks complete', async () => Object.values(await outcomeCounts()).reduce((sum, count) => sum + count) === 2)
-  t.strictSame(await outcomeCounts(), { answered: 2 })
+  await h.until('the link is established', async () => {
+    const outcomes = await h.runtime.call(sender, timeoutMs, 'tally')
+    return outcomes.ok && Object.keys(outcomes.value).length > 0
+  })
+  // On a busy machine, an ask can expire before b handles it. There is no reply then, so the next ask waits longer.
+  for (let round = 1; !loggedTexts(h, b).includes('served'); round++) {
+    const askMs = 100 * 2 ** round
+    const gate = join(directory, `gate-${round}`)
+    void h.runtime.call(sender, timeoutMs, 'fallBehind', { to: b, timeoutMs: askMs, gate })
+    await h.until('the asks reach b', () => loggedTexts(h, b).filter(text => text === 'reached').length === round)
+    // The second echo belongs to a later batch, so b has sent its replies by then.
+    await h.ask(b, 'echo', 'first')
+    await h.ask(b, 'echo', 'second')
+    await h.pass(askMs + 10)
+    writeFileSync(gate, '')
+    await h.until('the ask completes', () => linesOf(h, a, 'served').length === round)
+  }
+  t.strictSame(linesOf(h, a, 'served').at(-1)?.fields, { code: 'answered' })
 })
 
 test('a message that cannot be serialized fails its sender, and the link keeps working', async (t, h) => {
@@ -237,33 +281,30 @@ test('a message that cannot be serialized fails its sender, and the link keeps w
   t.hasStrict(await h.runtime.call('m2/guarded' as Ref<MisbehavingProtocol>, timeoutMs, 'count'), { ok: true }, 'a guarded actor survives')
 })
 
-test(
-  'a thread can be paused while idle or busy, and is not treated as hung',
-  async (t, h) => {
-    await h.start(a)
-    await h.start(b, 'trouble')
-    await h.pause({ thread: b })
-    t.hasStrict(
-      (await h.runtime.status()).find(({ name }) => name === b),
-      { paused: true }
-    )
-    await play(h, a, { do: 'ask', to: b, type: 'count', timeoutMs, tag: 'idle' })
-    await h.pass(hungAfterMs + 200)
-    t.strictSame(linesOf(h, a, 'outcome'), [])
-    await h.resume({ thread: b })
-    await h.until('the actor replies', () => linesOf(h, a, 'outcome').length === 1)
-    void h.runtime.call(misbehaving, timeoutMs, 'hoard', 300)
-    const turns = async () => (await h.runtime.status()).find(({ name }) => name === b)?.actors[0]?.turns ?? 0
-    const before = await turns()
-    await h.until('the actor is busy', async () => (await turns()) > before)
-    await h.pause({ thread: b })
-    await h.pass(hungAfterMs + 200)
-    await h.resume({ thread: b })
-    await h.until('the actor replies', async () => (await h.runtime.call(misbehaving, timeoutMs, 'count')).ok)
-    t.ok(h.runtime.where.named(b))
-  },
-  { hungAfterMs }
-)
+testWithWatchdog('a thread can be paused while idle or busy, and is not treated as hung', async (t, h, exceedLimit) => {
+  await h.start(a)
+  await h.start(b, 'trouble')
+  await h.pause({ thread: b })
+  t.hasStrict(
+    (await h.runtime.status()).find(({ name }) => name === b),
+    { paused: true }
+  )
+  await play(h, a, { do: 'ask', to: b, type: 'count', timeoutMs, tag: 'idle' })
+  await exceedLimit()
+  await h.pass(200)
+  t.strictSame(linesOf(h, a, 'outcome'), [])
+  await h.resume({ thread: b })
+  await h.until('the actor replies', () => linesOf(h, a, 'outcome').length === 1)
+  const turns = async () => (await h.runtime.status()).find(({ name }) => name === b)?.actors[0]?.turns ?? 0
+  const before = await turns()
+  void h.runtime.call(misbehaving, timeoutMs, 'hoard', 300)
+  await h.until('the actor is busy', async () => (await turns()) > before)
+  await h.pause({ thread: b })
+  await exceedLimit()
+  await h.resume({ thread: b })
+  await h.until('the actor replies', async () => (await h.runtime.call(misbehaving, timeoutMs, 'count')).ok)
+  t.ok(h.runtime.where.named(b))
+})
 
 test('cluster time can be scaled and advanced in small steps, and never runs backwards', async (t, h) => {
   await h.start(a, 'trouble')
