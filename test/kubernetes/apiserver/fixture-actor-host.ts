@@ -3,6 +3,8 @@
 import { type AnyActor, Dispatcher, type DispatcherHost, type Envelope, type PortFactory } from '../../../lib/runtime/actor/index.js'
 import { type Random, seededRandom } from '../../../lib/runtime/std/index.js'
 
+const virtualStepMs = 5
+
 export class TestHost implements DispatcherHost {
   readonly dispatcher = new Dispatcher(this)
   readonly logged: { address: string; event: string; fields: Readonly<Record<string, unknown>> }[] = []
@@ -23,15 +25,37 @@ export class TestHost implements DispatcherHost {
   }
   /** Stops the actors' real clock while `work` runs, so that a short timeout cannot expire however slow the machine is. */
   async withClockStopped<V>(work: () => Promise<V>): Promise<V> {
-    const stoppedAtMs = this.nowMs()
-    this.#stoppedAtMs = stoppedAtMs
+    this.#stoppedAtMs = this.nowMs()
     try {
       return await work()
     } finally {
-      this.#behindMs = performance.now() - stoppedAtMs
+      this.#behindMs = performance.now() - this.nowMs()
       this.#stoppedAtMs = undefined
       this.scheduleDrain()
     }
+  }
+  /**
+   * Runs `work` on a virtual real clock, which takes a small step whenever the actors are idle. Timers therefore fire in
+   * the same order however slow the machine is. The clock does not wait for I/O, so `work` must only depend on actors.
+   */
+  withVirtualClock<V>(work: () => Promise<V>): Promise<V> {
+    return this.withClockStopped(async () => {
+      let isDone = false
+      const step = (): void => {
+        if (isDone) return
+        if (!this.#ticking) {
+          this.#stoppedAtMs = this.nowMs() + virtualStepMs
+          this.scheduleDrain()
+        }
+        setImmediate(step)
+      }
+      setImmediate(step)
+      try {
+        return await work()
+      } finally {
+        isDone = true
+      }
+    })
   }
   clusterMs(): number {
     return Date.now() + this.#aheadMs

@@ -1,7 +1,6 @@
 // Tests the initial events, history, bookmarks and selectors of watches. No event may be lost or duplicated when store
 // members or API servers die.
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import fc from 'fast-check'
 import t from 'tap'
 import { TestCluster, type TestWatch } from '../fixture-cluster.js'
@@ -244,16 +243,18 @@ t.test('no event is lost or duplicated when store members die under load', async
 t.test('the server fails over from a paused store member before a read times out', async t => {
   const cluster = await TestCluster.start({ members: 2 })
   t.teardown(() => cluster.close())
-  const watch = cluster.watch(`${configMaps}?watch=1`)
-  cluster.host.dispatcher.setPaused('control-0/store', true)
-  const [read, write] = await Promise.all([
-    cluster.get(`${configMaps}?timeout=3s`),
-    cluster.post(`${configMaps}?timeout=3s`, configMap('a'))
-  ])
-  t.equal(read.status, 200)
-  t.equal(write.status, 504, 'the write times out, because the paused member might still apply it')
-  t.equal((await cluster.post(configMaps, configMap('a'))).status, 201, JSON.stringify(write.body))
-  await waitForEvents(cluster, watch, 1)
+  await cluster.host.withVirtualClock(async () => {
+    const watch = cluster.watch(`${configMaps}?watch=1`)
+    cluster.host.dispatcher.setPaused('control-0/store', true)
+    const [read, write] = await Promise.all([
+      cluster.get(`${configMaps}?timeout=3s`),
+      cluster.post(`${configMaps}?timeout=3s`, configMap('a'))
+    ])
+    t.equal(read.status, 200)
+    t.equal(write.status, 504, 'the write times out, because the paused member might still apply it')
+    t.equal((await cluster.post(configMaps, configMap('a'))).status, 201, JSON.stringify(write.body))
+    await waitForEvents(cluster, watch, 1)
+  })
 })
 
 t.test('a read waits for a store that stalls for a few seconds, as it would with etcd', async t => {
@@ -261,11 +262,14 @@ t.test('a read waits for a store that stalls for a few seconds, as it would with
   t.teardown(() => cluster.close())
   await cluster.post(configMaps, configMap('a'))
   const stores = ['control-0/store', 'control-1/store']
-  for (const store of stores) cluster.host.dispatcher.setPaused(store, true)
-  const reads = [cluster.get(`${configMaps}/a`), cluster.get(configMaps)]
-  await sleep(4_000)
-  for (const store of stores) cluster.host.dispatcher.setPaused(store, false)
-  for (const { status } of await Promise.all(reads)) t.equal(status, 200)
+  await cluster.host.withVirtualClock(async () => {
+    for (const store of stores) cluster.host.dispatcher.setPaused(store, true)
+    const reads = [cluster.get(`${configMaps}/a`), cluster.get(configMaps)]
+    const resumeAtMs = cluster.host.nowMs() + 4_000
+    await cluster.until('four seconds pass', () => cluster.host.nowMs() >= resumeAtMs)
+    for (const store of stores) cluster.host.dispatcher.setPaused(store, false)
+    for (const { status } of await Promise.all(reads)) t.equal(status, 200)
+  })
 })
 
 // The server never resends a create. After a lost response, the object may have been modified, in which case its uid
