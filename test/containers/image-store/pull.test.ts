@@ -115,7 +115,7 @@ t.test("a mirror is tried first, and never receives the registry's credentials",
 
 t.test('a download resumes after a broken connection, a stall and a Retry-After', { skip }, async t => {
   const ranges: unknown[] = []
-  const { host } = await mockRegistry(t, { 1: app }, ({ url, headers }, response) => {
+  const { host } = await mockRegistry(t, { 1: imageOf([base]) }, ({ url, headers }, response) => {
     if (!url.includes(layer)) return false
     const attempt = ranges.push(headers.range)
     if (attempt === 3) return response.writeHead(429, { 'retry-after': '1' }).end()
@@ -124,9 +124,23 @@ t.test('a download resumes after a broken connection, a stall and a Retry-After'
     response.write(layerBytes.subarray(0, attempt * 1000), () => attempt === 1 && response.socket?.end())
     return true
   })
-  const { store } = createTestStore(t, { stallMs: 500 })
+  // Only the read that follows the second response's bytes gets the short timeout. A busy machine could miss it in other steps.
+  const stallMs = 501
+  let isStalled = false
+  const realSetTimeout = setTimeout
+  t.capture(globalThis, 'setTimeout', (callback: () => void, ms: number, ...args: []) => {
+    if (ms !== stallMs) return realSetTimeout(callback, ms, ...args)
+    const delayMs = isStalled ? stallMs : 60_000
+    isStalled = false
+    return realSetTimeout(callback, delayMs)
+  })
+  const { store } = createTestStore(t, { stallMs })
   const startMs = performance.now()
-  await store.pull(`${host}/app:1`)
+  await store.pull(`${host}/app:1`, {
+    onProgress: ({ phase, doneBytes }) => {
+      isStalled = phase === 'downloading' && doneBytes === 2000
+    }
+  })
   t.equal(ranges.at(-1), 'bytes=2000-')
   t.ok(performance.now() - startMs >= 1500)
 })
