@@ -236,11 +236,11 @@ t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * tim
     t.equal(await step('ArrowRight'), caption, 'stepping back and forward returns to the same step')
     await vote.tap()
     await button(/“yes, you have my vote”, lost/).waitFor()
-    // Other messages may still be in flight, and either member may time out first.
-    const hasTimedOut = async () => (await button(/, timed out, term 2/).count()) > 0
-    for (let steps = 0; steps < 10 && !(await hasTimedOut()); steps++) await step('ArrowRight')
-    t.ok(await hasTimedOut())
-    t.notMatch((await membersOn(page)).join(), /leader/)
+    // The messages that are still in flight arrive first. Their number depends on the seed's trace.
+    let next = await step('ArrowRight')
+    for (let steps = 0; steps < 10 && !next.includes('expires'); steps++) next = await step('ArrowRight')
+    t.match(next, /control-1's timer expires again/)
+    t.strictSame(await membersOn(page), ['control-0, down, term 1', 'control-1, timed out, term 2', 'control-2, follower, term 2'])
     await button('Play').tap()
     await button(/, leader, term [3-9]/).waitFor()
     t.strictSame(errors, [])
