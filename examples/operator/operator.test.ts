@@ -35,8 +35,24 @@ const preview = (name: string, tag = 'pr-1') => ({
   spec: { repository: 'shop', tag }
 })
 
-const deploy = (Kind: typeof Operator, name: string): Election =>
-  new Election(cluster.kubeconfig, 'previews', name, () => new Kind(cluster.kubeconfig))
+const names = ['a', 'b', 'c', 'd', 'e', 'f']
+
+/** Starts an operator as its own user. A rule holds its writes to the directory, so the test decides when they happen. */
+async function deploy(Kind: typeof Operator, user: string) {
+  const kubeconfig = await cluster.kubeconfigFor({ user, groups: ['system:masters'] })
+  const writes = await cluster.chaos.api({ user, verb: 'update,patch', resource: 'configmaps', hold: 'before' })
+  const election = new Election(kubeconfig, 'previews', user, () => new Kind(kubeconfig))
+  let leaving: Promise<void> | undefined
+  let healing: Promise<unknown> | undefined
+  const proceed = () => (healing ??= writes.heal())
+  return {
+    /** Waits until the operator leads, and is about to enter every preview in the directory. */
+    untilBusy: () => writes.held(names.length, { timeoutMs: 60_000 }),
+    proceed,
+    /** Lets the operator finish its writes, and stops it. */
+    leave: () => (leaving ??= proceed().then(() => election.leave()))
+  }
+}
 
 test('the API server validates, converts and annotates previews', async () => {
   const { client } = cluster
@@ -50,23 +66,31 @@ test('the API server validates, converts and annotates previews', async () => {
   await assert.rejects(client.patch({ ...preview('a'), spec: { repository: 'blog' } }), /another repository is another preview/)
 })
 
-/** Creates previews, replaces the operator, kills the API server, and then changes one preview and deletes another. */
+/**
+ * Creates previews, replaces the operator, kills the API server, and then changes one preview and deletes another.
+ * Each failure waits until an operator is in the middle of its work, so a single run exposes the bugs on any machine.
+ */
 async function runFailureScenario(Kind: typeof Operator, withinMs: number) {
   const { client, chaos } = cluster
   await cluster.reset()
-  await Promise.all(['a', 'b', 'c', 'd', 'e', 'f'].map(name => client.create(preview(name))))
-  const [first, second] = [deploy(Kind, 'first'), deploy(Kind, 'second')]
+  await client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'directory' } })
+  await Promise.all(names.map(name => client.create(preview(name))))
+  const first = await deploy(Kind, 'first')
+  let second: typeof first | undefined
   try {
-    await client.until({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'directory' } }, directory => directory?.data !== undefined)
-    await first.leave()
+    await first.untilBusy()
+    second = await deploy(Kind, 'second')
+    await first.leave() // All of its writes to the directory now happen at once.
+    await second.untilBusy()
     await chaos.kill('control-0/apiserver')
+    await second.proceed()
     await client.until(preview('a'), found => found !== undefined)
     await client.patch(preview('a', 'pr-2'))
     await client.delete(preview('f'))
     return await cluster.check({ ...promises(), withinMs })
   } finally {
     await first.leave()
-    await second.leave()
+    await second?.leave()
   }
 }
 
@@ -75,18 +99,15 @@ test('the operator keeps its invariants through a leader change and an API serve
   assert.ok(verdict.ok, verdict.text)
 })
 
-const runsMax = 5 // The bugs depend on timing, so a single run may miss one.
-
 for (const [Kind, promise] of [
   [StaleCache, 'a preview never runs twice'],
   [LostUpdate, 'who is in the directory stays there'],
   [NoOwner, 'what runs is what was asked for']
 ] as const) {
   test(`the failure scenario detects the ${Kind.name} bug`, async t => {
-    for (let run = 1; run <= runsMax; run++) {
-      const { violations, text } = await runFailureScenario(Kind, 5_000)
-      if (violations.some(({ guarantee }) => guarantee === promise)) return t.diagnostic(text)
-    }
-    assert.fail(`the bug was not detected in ${runsMax} runs`)
+    const { violations, text } = await runFailureScenario(Kind, 5_000)
+    const isDetected = violations.some(({ guarantee }) => guarantee === promise)
+    assert.ok(isDetected, `the bug was not detected: ${text}`)
+    t.diagnostic(text)
   })
 }
