@@ -10,11 +10,11 @@ import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
 import type { ClusterStatus } from '../../lib/kubernetes/health/index.js'
 import { skipUnlessSignals } from '../prerequisites.js'
+import { portStart } from './host-ports.js'
 
 export const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
 
-/** The first port that this test process tries. The 100 ports from here do not overlap with those of concurrent tests. */
-export const portStart = 20_000 + (Number(process.env.TAP_JOB_ID ?? 0) % 9) * 1_000 + (process.pid % 9) * 100
+export { portStart }
 
 export interface Output {
   readonly code: number
@@ -178,8 +178,8 @@ export class TestCluster {
   }
 
   /** Returns the same data as `kabuki status -o json`, without starting a process. */
-  async status(): Promise<ClusterStatus> {
-    return (await callControl(controlSocketPath(this.dataDir), { method: 'status', params: {} }, runTimeoutMs)) as ClusterStatus
+  status(): Promise<ClusterStatus> {
+    return statusOf(this)
   }
 
   /** Ends the process and waits for it. */
@@ -206,6 +206,19 @@ const runTimeoutMs = 330_000
 const waitS = 300
 const triesMax = 10
 const timeoutExitCode = 124 // This is the exit code that timeout(1) uses.
+
+export const statusOf = ({ dataDir }: { readonly dataDir: string }): Promise<ClusterStatus> =>
+  callControl(controlSocketPath(dataDir), { method: 'status', params: {} }, runTimeoutMs) as Promise<ClusterStatus>
+
+/**
+ * Returns the port of 127.0.0.1 on which the cluster currently serves a NodePort. NodePorts are drawn at random, so another
+ * cluster on this host may have taken the port itself.
+ */
+export async function hostPortOf(cluster: { readonly dataDir: string }, nodePort: number): Promise<number> {
+  const moves = (await statusOf(cluster)).actors.map(({ moved }) => moved).join(', ')
+  const move = new RegExp(`127\\.0\\.0\\.1:${nodePort}\\S* at 127\\.0\\.0\\.1:(\\d+)`).exec(moves)
+  return Number(move?.[1] ?? nodePort)
+}
 
 export function run(file: string, args: readonly string[], env: Record<string, string>, timeoutMs = runTimeoutMs): Promise<Output> {
   return new Promise(resolve => {

@@ -7,11 +7,12 @@ import { existsSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { freePort, readKubeconfig } from '../../lib/cluster/index.js'
+import { readKubeconfig } from '../../lib/cluster/index.js'
 import { Client, type Program, startCluster } from '../../lib/testing/index.js'
 import { canIsolate } from '../../lib/testing/run/linux-namespaces.js'
 import { isAlive } from '../host.js'
 import { skipUnlessLong } from '../long.js'
+import { reservePorts } from './host-ports.js'
 
 const longTest = { skip: skipUnlessLong, timeout: 300_000 }
 const version = 'served: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}'
@@ -211,7 +212,7 @@ t.test(
   'two isolated replicas can listen on the same fixed port, as they would in pods',
   { ...longTest, skip: longTest.skip || (!(await canIsolate()) && 'no namespaces here') },
   async t => {
-    const port = await freePort('127.0.0.1', 19_443)
+    const port = reservePorts()
     const first = await cluster.run(command(String(port)), { ...manifests, isolate: true })
     t.equal(await waitForLeaseStatus(first), '201')
     const second = await first.replica()

@@ -11,7 +11,7 @@ import type { ActorLine, ClusterStatus } from '../../lib/kubernetes/health/index
 import { isAlive, tempFolderEnv } from '../host.js'
 import { isLong, skipUnlessLong } from '../long.js'
 import { skipUnlessLinux } from '../prerequisites.js'
-import { command, type Output, portStart, runNode, TestCluster, until } from './cli-cluster-harness.js'
+import { command, hostPortOf, type Output, portStart, runNode, TestCluster, until } from './cli-cluster-harness.js'
 
 const nobody = 65_534
 const graceMs = 4_000
@@ -392,9 +392,8 @@ t.test('a pod can serve port 80 when the cluster runs as a non-root user', { ski
   await cluster.kubectlOk('expose', 'deployment', 'web', '--type=NodePort', '--port=80')
   await cluster.kubectlOk('rollout', 'status', 'deployment/web')
   const service = await cluster.get('service', 'web')
-  const url = `http://127.0.0.1:${service.spec.ports[0].nodePort}/`
   const page = await until('the NodePort answers', async () => {
-    const response = await fetch(url)
+    const response = await fetch(`http://127.0.0.1:${await hostPortOf(cluster, service.spec.ports[0].nodePort)}/`)
     return response.ok && response.text()
   })
   t.match(page, /Welcome to nginx/)

@@ -11,12 +11,12 @@ import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
-import { freePort } from '../../lib/cluster/free-port.js'
 import { makeAuthority, makeLeaf } from '../../lib/io/crypto/node/x509/generate-keys-and-certificates.js'
 import { Server } from '../compare/api-server-client.js'
 import { skipUnlessLong } from '../long.js'
 import { skipUnlessUnixShell } from '../prerequisites.js'
-import { command, kubectlEnv, portStart, until } from './cli-cluster-harness.js'
+import { command, kubectlEnv, until } from './cli-cluster-harness.js'
+import { reservePorts } from './host-ports.js'
 import { writeSelfSigned } from './self-signed-certificate.js'
 
 const assets = skipUnlessUnixShell ? '' : execFileSync(process.execPath, [command, 'envtest'], { encoding: 'utf8' }).trim()
@@ -76,8 +76,8 @@ t.test(
     await issueCertificate('admin', ['system:masters'])
     await issueCertificate('sa-signer', [])
     writeFileSync(file('client-cert-auth-ca.crt'), authority.certPem)
-    const etcdPort = await freePort('127.0.0.1', portStart)
-    const port = await freePort('127.0.0.1', etcdPort + 1)
+    const etcdPort = reservePorts()
+    const port = reservePorts()
     const etcdFlags = [
       `--listen-client-urls=http://127.0.0.1:${etcdPort}`,
       `--data-dir=${path.join(directory, 'etcd')}`,
@@ -160,8 +160,8 @@ t.test(
       const subject = { organizations: ['system:masters'], commonName: ['kubernetes-admin'] }
       await writeSelfSigned({ key: file(`${name}.key`), certificate: file(`${name}.crt`) }, subject, hosts)
     }
-    const etcdPort = await freePort('127.0.0.1', portStart)
-    const port = await freePort('127.0.0.1', etcdPort + 1)
+    const etcdPort = reservePorts()
+    const port = reservePorts()
     const etcd = start(
       'etcd',
       '-data-dir',
@@ -219,8 +219,8 @@ t.test('with --plain there is no garbage collection, namespace finalization or l
   const leaf = makeLeaf(authority, { commonName: 'admin', organizations: ['system:masters'], hosts: [] }, validity)
   writeFileSync(file('apiserver.crt'), leaf.certPem)
   writeFileSync(file('apiserver.key'), leaf.keyPem)
-  const etcdPort = await freePort('127.0.0.1', portStart)
-  const port = await freePort('127.0.0.1', etcdPort + 1)
+  const etcdPort = reservePorts()
+  const port = reservePorts()
   const url = `http://127.0.0.1:${etcdPort}`
   const flags = [`--cert-dir=${directory}`, `--etcd-servers=${url}`, `--secure-port=${port}`, `--token-auth-file=${file('tokens.csv')}`]
   writeFileSync(file('tokens.csv'), 'secret,admin,admin,system:masters\n')

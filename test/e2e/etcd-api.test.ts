@@ -10,7 +10,8 @@ import { canListen } from '../../lib/cluster/free-port.js'
 import { skipUnlessLong } from '../long.js'
 import { command, type Output, portStart, runNode, TestCluster, until } from './cli-cluster-harness.js'
 import { testCertificatesAndTokens, testUsersAndRoles } from './etcd-auth.js'
-import { Etcdctl, etcdctlSkipReason, findFreePortRange } from './etcdctl.js'
+import { Etcdctl, etcdctlSkipReason } from './etcdctl.js'
+import { reservePorts } from './host-ports.js'
 
 const skipReason = etcdctlSkipReason()
 
@@ -46,7 +47,8 @@ async function testSpaceQuota(t: Test, cluster: TestCluster, etcd: Etcdctl): Pro
 const lines = (text: string): string[] => text.split('\n')
 
 t.test('the etcd API works with real clients', { skip: skipReason ?? false, timeout: 600_000 }, async t => {
-  const first = await findFreePortRange(4)
+  // The port before the first is for the test of a conflict.
+  const first = reservePorts(5) + 1
   const endpoints = [0, 1, 2].map(at => `https://127.0.0.1:${first + at}`)
   const cluster = await TestCluster.up({ args: ['--nodes', '0', '--etcd-port', String(first)] })
   t.teardown(async () => {
@@ -196,7 +198,7 @@ t.test('the etcd API works with real clients', { skip: skipReason ?? false, time
       '1'
     ])
     t.equal(restored.code, 0, restored.stderr)
-    const port = await findFreePortRange(1, first + 20)
+    const port = reservePorts()
     const args = ['--nodes', '0', '--stores', '1', '--etcd-port', String(port), '--etcd-insecure', '--store-quota-bytes', '4000000']
     const other = await TestCluster.up({ dataDir, port: portStart + 7, args })
     t.teardown(() => other.end())

@@ -2,7 +2,6 @@
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import * as path from 'node:path'
-import { canListen } from '../../lib/cluster/free-port.js'
 import { findProgram } from '../store/storage/find-etcd-binaries.js'
 import { type Output, run, type TestCluster } from './cli-cluster-harness.js'
 
@@ -14,18 +13,6 @@ export function etcdctlSkipReason(): string | undefined {
   if ('missing' in found) return found.missing
   program = found.path
   return undefined
-}
-
-/**
- * Finds `count` consecutive free ports and returns the first. The search starts below the ports that clusters use (from
- * 20,000) and that their Services use (from 30,000).
- */
-export async function findFreePortRange(count: number, from = 19_000 + (process.pid % 90) * 10): Promise<number> {
-  for (let first = from; first < 65_000; first += 10) {
-    const free = await Promise.all(Array.from({ length: count }, (_, at) => canListen('127.0.0.1', first + at)))
-    if (free.every(isFree => isFree)) return first
-  }
-  throw new Error('no free ports')
 }
 
 export interface EtcdctlProcess {

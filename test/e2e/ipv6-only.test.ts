@@ -2,7 +2,7 @@
 // must be reachable.
 
 import t from 'tap'
-import { TestCluster, until } from './cli-cluster-harness.js'
+import { hostPortOf, TestCluster, until } from './cli-cluster-harness.js'
 
 t.test('an IPv6-only cluster gives reachable IPv6 addresses to nodes, pods and Services', { timeout: 600_000 }, async t => {
   const args = ['--nodes', '1', '--stores', '1', '--service-cluster-ip-range', 'fd00:10:96::/112']
@@ -40,7 +40,7 @@ t.test('an IPv6-only cluster gives reachable IPv6 addresses to nodes, pods and S
 
   // The first annotation is `kabuki.dev/port-80`.
   const [hostAddress] = Object.values((await cluster.get('pod', 'web')).metadata.annotations)
-  for (const host of [hostAddress, `127.0.0.1:${nodePort}`])
+  for (const host of [hostAddress, `127.0.0.1:${await hostPortOf(cluster, nodePort)}`])
     t.match(await (await fetch(`http://${host}/`)).text(), /Welcome to nginx/, `the host reaches the pod at ${host}`)
 
   t.equal(await cluster.end(), 0)

@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os'
 import t from 'tap'
 import { canBindLowPorts } from '../host.js'
 import { skipUnlessLong } from '../long.js'
-import { TestCluster, until } from './cli-cluster-harness.js'
+import { hostPortOf, TestCluster, until } from './cli-cluster-harness.js'
 import { containerSkipReason } from './containers/host-requirements.js'
 import { startRegistry } from './containers/registry.js'
 
@@ -90,7 +90,11 @@ async function deploy(cluster: TestCluster, image: string) {
     ingress,
     host: `host.kabuki.internal:${hostPort}`
   }
-  const addressesFromHost = { nodePort: `127.0.0.1:${ports[0].nodePort}`, ingress: `${ingress}:${portOnHost}`, a: `${ips.a}:${portOnHost}` }
+  const addressesFromHost = {
+    nodePort: `127.0.0.1:${await hostPortOf(cluster, ports[0].nodePort)}`,
+    ingress: `${ingress}:${portOnHost}`,
+    a: `${ips.a}:${portOnHost}`
+  }
   const commandFor = (to: string) =>
     `timeout ${timeoutSeconds} ${to === 'dns' ? 'nslookup -type=a a.default.svc.cluster.local' : `wget -qO- ${addressesFromPods[to]}`} >/dev/null 2>&1`
   /** Makes the calls in parallel, and returns those that fail. */

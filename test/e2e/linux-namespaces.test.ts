@@ -14,8 +14,9 @@ import t from 'tap'
 import { startCluster } from '../../lib/index.js'
 import { skipUnlessLong } from '../long.js'
 import { skipUnlessLinux } from '../prerequisites.js'
-import { command, portStart, runNode, TestCluster, until } from './cli-cluster-harness.js'
+import { command, hostPortOf, runNode, TestCluster, until } from './cli-cluster-harness.js'
 import { containerSkipReason } from './containers/host-requirements.js'
+import { reservePorts } from './host-ports.js'
 
 const skipReason = containerSkipReason()
 if (skipReason !== undefined) {
@@ -26,10 +27,19 @@ const skip = skipUnlessLong
 const home = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-namespaces-'))
 t.teardown(() => fs.rmSync(home, { recursive: true, force: true }))
 
-const portOf = (server: net.Server): number => (server.address() as net.AddressInfo).port
-const listen = async <S extends net.Server>(server: S, port = 0): Promise<S> => {
+const listen = async <S extends net.Server>(server: S, port: number): Promise<S> => {
   await once(server.listen(port, '127.0.0.1'), 'listening')
   return server
+}
+
+const nodePorts = { first: 30_000, last: 32_767 }
+
+/** Listens on the first port of the NodePort range that is free on this host, and returns it. */
+async function listenOnNodePort(server: net.Server): Promise<number> {
+  for (let port = nodePorts.first; port <= nodePorts.last; port++) {
+    if (await listen(server, port).catch(() => undefined)) return port
+  }
+  throw new Error('every port of the NodePort range is in use on this host')
 }
 
 /** Sends `bytes`, half-closes the connection, and returns the whole response. */
@@ -77,12 +87,13 @@ t.test('the host reaches load balancers and NodePorts, by TCP and UDP', async t 
   await cluster.client.apply([web, { apiVersion: 'v1', kind: 'Pod', metadata, spec: { runtimeClassName: 'stand-in', containers } }])
   const address = await until('the load balancer has an address', async () => (await read(web)).status.loadBalancer.ingress?.[0].ip)
   const [tcp, udp] = (await read(web)).spec.ports.map(({ nodePort }: { nodePort: number }) => nodePort)
-  const get = (hostAndPort: string) => until(hostAndPort, async () => (await fetch(`http://${hostAndPort}/hostname`)).text())
-  t.equal(await get(`${address}:8080`), 'web')
-  t.equal(await get(`127.0.0.1:${tcp}`), 'web')
-  t.equal(await until('a UDP response arrives', () => exchangeUdp(udp, 'hostname')), 'web')
+  const get = async (hostAndPort: string) => (await fetch(`http://${hostAndPort}/hostname`)).text()
+  t.equal(await until('the load balancer responds', () => get(`${address}:8080`)), 'web')
+  t.equal(await until('the NodePort responds', async () => get(`127.0.0.1:${await hostPortOf(cluster, tcp)}`)), 'web')
+  const tcpOnHost = await hostPortOf(cluster, tcp)
+  t.equal(await until('a UDP response arrives', async () => exchangeUdp(await hostPortOf(cluster, udp), 'hostname')), 'web')
   await cluster.client.delete(web)
-  t.ok(await until('the NodePort is released on the host', async () => (await listen(net.createServer(), tcp)).close()))
+  t.ok(await until('the NodePort is released on the host', async () => (await listen(net.createServer(), tcpOnHost)).close()))
 })
 
 t.test('a NodePort that is in use on the host is served on another port, and can forward to a server on the host', async t => {
@@ -93,8 +104,7 @@ t.test('a NodePort that is in use on the host is served on another port, and can
     socket.on('error', () => undefined).write('hello ')
     socket.on('data', chunk => chunks.push(chunk)).on('end', () => socket.end(digestOf(Buffer.concat(chunks))))
   })
-  const nodePort = 30_000 + (portStart % 2_700)
-  await listen(server, nodePort)
+  const nodePort = await listenOnNodePort(server)
   t.teardown(() => server.close())
   const slice = {
     apiVersion: 'discovery.k8s.io/v1',
@@ -111,13 +121,14 @@ t.test('a NodePort that is in use on the host is served on another port, and can
 })
 
 t.test('a hostPort that asks for a privileged port or another host address gets a fallback port on 127.0.0.1', async t => {
+  const hostPort = reservePorts()
   const ports = [
     { containerPort: 80, hostPort: 981 },
-    { containerPort: 80, hostPort: 18_981, hostIP: '127.0.0.77' }
+    { containerPort: 80, hostPort, hostIP: '127.0.0.77' }
   ]
   const spec = { runtimeClassName: 'stand-in', containers: [{ name: 'main', image: 'nginx', ports }] }
   await cluster.client.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'greedy' }, spec })
-  for (const text of ['Host port 981 cannot be bound on this host and', 'Port 18981 of 127.0.0.77, [^"]*,'])
+  for (const text of ['Host port 981 cannot be bound on this host and', `Port ${hostPort} of 127.0.0.77, [^"]*,`])
     t.match(await (await fetch(`http://127.0.0.1:${await servedPort(text)}`)).text(), /Welcome to nginx/)
 })
 
@@ -130,7 +141,9 @@ t.test('the apiserver reaches a webhook on the host, and reports a refused conne
       JSON.stringify({ ...review, response: { uid: admissionRequest.uid, allowed: false, status: { message: 'the host says no' } } })
     )
   })
-  const clientConfig = { url: `https://127.0.0.1:${portOf(await listen(server))}`, caBundle: btoa(ca) }
+  const port = reservePorts()
+  await listen(server, port)
+  const clientConfig = { url: `https://127.0.0.1:${port}`, caBundle: btoa(ca) }
   const rules = [{ operations: ['CREATE'], apiGroups: [''], apiVersions: ['v1'], resources: ['secrets'] }]
   const webhooks = [{ name: 'no.example.com', clientConfig, rules, sideEffects: 'None', admissionReviewVersions: ['v1'] }]
   await cluster.client.apply({

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { canBindLowPorts } from '../host.js'
 import { skipUnlessLong } from '../long.js'
-import { TestCluster, until } from './cli-cluster-harness.js'
+import { hostPortOf, TestCluster, until } from './cli-cluster-harness.js'
 
 if (skipUnlessLong) {
   t.plan(0, String(skipUnlessLong))
@@ -61,7 +61,7 @@ const paths = {
   service: inPod('curl -f web'),
   module: inPod('curl -s caller/web/80 | grep connected'),
   ingress: inPod(`curl -f ${ingress}`),
-  hostNodePort: onHost(`http://127.0.0.1:${await nodePortOf('web')}`),
+  hostNodePort: onHost(`http://127.0.0.1:${await hostPortOf(cluster, await nodePortOf('web'))}`),
   hostIngress: onHost(`http://${ingress}:${canBindLowPorts ? 80 : 50_080}`)
 }
 for (const [name, works] of Object.entries(paths)) await until(`${name} works`, works)
@@ -114,7 +114,7 @@ t.test('an API request sent by a pod during a partition completes when the parti
 })
 
 t.test('a Service refuses connections until its pod listens', async t => {
-  const port = await nodePortOf('closed')
+  const port = await hostPortOf(cluster, await nodePortOf('closed'))
   const fromHost = () =>
     new Promise(resolve => {
       const socket = net.connect(port, '127.0.0.1', () => resolve(socket.destroy() && 'connected'))

@@ -7,7 +7,7 @@ import * as net from 'node:net'
 import { tmpdir } from 'node:os'
 import t from 'tap'
 import { skipUnlessLong } from '../long.js'
-import { command, runNode, TestCluster, until } from './cli-cluster-harness.js'
+import { command, hostPortOf, runNode, TestCluster, until } from './cli-cluster-harness.js'
 import { containerSkipReason } from './containers/host-requirements.js'
 import { startRegistry } from './containers/registry.js'
 
@@ -79,9 +79,10 @@ t.test('a NodePort refuses connections from the host until its pod listens', asy
   await cluster.kubectlOk('expose', 'pod', 'b', '--name', 'once', '--port', '81', '--type', 'NodePort')
   await until('kube-proxy knows the pod', async () => (await cluster.kabuki('route', 'once')).stdout.includes(`${podIpB}:81`))
   const { nodePort } = (await cluster.get('service', 'once')).spec.ports[0]
+  const port = await hostPortOf(cluster, nodePort)
   const read = () =>
     net
-      .connect(nodePort, '127.0.0.1')
+      .connect(port, '127.0.0.1')
       .toArray()
       .then(String, ({ code }) => code)
   t.equal(await read(), 'ECONNREFUSED')

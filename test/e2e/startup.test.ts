@@ -162,7 +162,16 @@ t.test('a failed start with --detach prints the full error, and makes the data d
   const folder = t.testdir({ 'scheduler.yaml': 'kind: Other\nparallelism: no', data: {} })
   const dataDir = path.join(folder, 'data')
   chmodSync(dataDir, 0o777)
-  const args = [command, 'up', '--data-dir', dataDir, '--scheduler-config', path.join(folder, 'scheduler.yaml')]
+  const args = [
+    command,
+    'up',
+    '--data-dir',
+    dataDir,
+    '--port',
+    String(portStart),
+    '--scheduler-config',
+    path.join(folder, 'scheduler.yaml')
+  ]
   const [foreground, background] = [await runNode(args), await runNode([...args, '--detach'])]
   t.match(foreground.stderr, /scheduler\.yaml:\n {2}\w/)
   t.strictSame(background, foreground)

@@ -10,7 +10,8 @@ import { SmallDisk } from '../io/disk/mount-small-file-system.js'
 import { skipUnlessLong } from '../long.js'
 import { skipUnlessRoot } from '../root.js'
 import { command, type Output, runNode, TestCluster, until } from './cli-cluster-harness.js'
-import { Etcdctl, etcdctlSkipReason, findFreePortRange } from './etcdctl.js'
+import { Etcdctl, etcdctlSkipReason } from './etcdctl.js'
+import { reservePorts } from './host-ports.js'
 
 const scratch = mkdtempSync(path.join(tmpdir(), 'kabuki-store-'))
 t.teardown(() => rmSync(scratch, { recursive: true, force: true }))
@@ -126,7 +127,7 @@ t.test('the store keeps serving while it moves to other machines, and stays on t
     'store save reads from the new members'
   )
   await cluster.end()
-  const port = await findFreePortRange(8)
+  const port = reservePorts(8)
   const again = await up(t, dataDir, '--etcd-port', String(port))
   const urls = [3, 4, 5].map(index => `https://127.0.0.1:${port + index}`)
   t.match(again.output, `etcdctl --endpoints ${urls.join(',')} `, 'the etcd gateways run on the machines of the current members')
@@ -152,7 +153,7 @@ t.test('a full disk makes the cluster read-only without a crash, and writes resu
   t.teardown(() => disk.unmount())
   const missing = etcdctlSkipReason()
   if (missing !== undefined) t.comment(`alarm list: ${missing}`)
-  const port = await findFreePortRange(3)
+  const port = reservePorts(3)
   const cluster = await up(t, path.join(disk.directory, 'data'), '--etcd-port', String(port))
   const etcd = new Etcdctl(
     cluster,

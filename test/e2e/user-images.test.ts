@@ -9,7 +9,7 @@ import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { startCluster } from '../../lib/index.js'
 import { processStateOf } from '../host.js'
 import { skipUnlessLong } from '../long.js'
-import { command, run, runNode, TestCluster, until } from './cli-cluster-harness.js'
+import { command, hostPortOf, run, runNode, TestCluster, until } from './cli-cluster-harness.js'
 import { containerSkipReason } from './containers/host-requirements.js'
 
 const onlyLong = { skip: skipUnlessLong }
@@ -212,7 +212,8 @@ t.test(
     t.teardown(() => otherCluster.stop())
     const manifests = readFileSync(`${examples}/node-app.yaml`, 'utf8').replace('spec: { selector:', 'spec: { type: NodePort, selector:')
     const [, service] = (await otherCluster.client.apply(manifests)) as any[]
-    const visit = async (): Promise<string> => (await fetch(`http://127.0.0.1:${service.spec.ports[0].nodePort}`)).text()
+    const visit = async (): Promise<string> =>
+      (await fetch(`http://127.0.0.1:${await hostPortOf(otherCluster, service.spec.ports[0].nodePort)}`)).text()
     t.match(await until('the program responds', visit), /^Node on node-app-/)
   }
 )

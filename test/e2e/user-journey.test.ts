@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { canBindLowPorts } from '../host.js'
 import { isLong } from '../long.js'
-import { TestCluster, until } from './cli-cluster-harness.js'
+import { hostPortOf, TestCluster, until } from './cli-cluster-harness.js'
 import { assertGearResourceIntact, createGearResource } from './gear-custom-resource.js'
 
 const deployment = 'nginx'
@@ -35,6 +35,7 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
   const leaderOf = async (component: string): Promise<string> =>
     until(`${component} has a leader`, async () => (await cluster.status()).leaders[component])
   let nodePort = 0
+  const fetchFromNodePort = async () => fetchPage(`http://127.0.0.1:${await hostPortOf(cluster, nodePort)}/`)
 
   await t.test('nodes are Ready', async t => {
     const nodes = await cluster.get('nodes')
@@ -73,12 +74,12 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
     const service = await cluster.get('service', deployment)
     nodePort = service.spec.ports[0].nodePort
     const pods = await cluster.get('pods', '-l', `app=${deployment}`)
-    const urls = [`http://127.0.0.1:${nodePort}/`, `http://${service.spec.clusterIP}/`, `http://${pods.items[0].status.podIP}/`]
-    const reachable = canBindLowPorts ? urls : urls.slice(0, 1)
-    for (const url of reachable) t.match(await until(url, () => fetchPage(url)), /nginx/i, url)
+    t.match(await until('the NodePort serves the page', fetchFromNodePort), /nginx/i)
+    const urls = canBindLowPorts ? [`http://${service.spec.clusterIP}/`, `http://${pods.items[0].status.podIP}/`] : []
+    for (const url of urls) t.match(await until(url, () => fetchPage(url)), /nginx/i, url)
     const seen = new Set<string>()
     await until('all three pods respond', async () => {
-      const text = await fetchPage(urls[0] as string)
+      const text = await fetchFromNodePort()
       for (const pod of pods.items) if (text !== false && text.includes(pod.metadata.name)) seen.add(pod.metadata.name)
       return seen.size === 3
     })
@@ -106,7 +107,7 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
   await t.test('kubectl logs, describe and explain print the expected output', async t => {
     const pods = await cluster.get('pods', '-l', `app=${deployment}`)
     await until('the request is logged', async () => {
-      await fetchPage(`http://127.0.0.1:${nodePort}/`)
+      await fetchFromNodePort()
       return (await cluster.kubectlOk('logs', pods.items[0].metadata.name)).includes('GET /')
     })
     const described = await cluster.kubectlOk('describe', 'pod', pods.items[0].metadata.name)
@@ -231,7 +232,7 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
       )
       return elsewhere.length >= 3
     })
-    t.match(await until('the NodePort serves the page', () => fetchPage(`http://127.0.0.1:${nodePort}/`)), /nginx/i)
+    t.match(await until('the NodePort serves the page', fetchFromNodePort), /nginx/i)
     await cluster.kabukiOk('chaos', 'resume', victim)
     await until(`${victim} is Ready`, async () => /worker-\d +Ready/.test(await cluster.kubectlOk('get', 'node', victim)))
   })

@@ -3,9 +3,9 @@
 
 import { spawn, spawnSync } from 'node:child_process'
 import { rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { until } from '../cli-cluster-harness.js'
+import { reservePorts } from '../host-ports.js'
 import type { WorkloadScenario } from './scenario.js'
 
 const program = process.env.KABUKI_PROMETHEUS ?? 'prometheus'
@@ -48,14 +48,6 @@ function prometheusConfig(server: string, nodes: readonly string[], token: strin
   }
 }
 
-const freePort = (): Promise<number> =>
-  new Promise(resolve => {
-    const server = createServer().listen(0, '127.0.0.1', () => {
-      const { port } = server.address() as { port: number }
-      server.close(() => resolve(port))
-    })
-  })
-
 interface Target {
   readonly health: string
   readonly lastError: string
@@ -75,7 +67,7 @@ export const prometheusScraping: WorkloadScenario = {
     const nodes = (await kubectl('get', 'nodes', '-o', `jsonpath=${addresses}`)).trim().split(' ')
     const [file, data] = [join(cluster.dataDir, 'prometheus.json'), join(cluster.dataDir, 'prometheus')] as const
     writeFileSync(file, JSON.stringify(prometheusConfig(server, nodes, token)))
-    const address = `127.0.0.1:${await freePort()}`
+    const address = `127.0.0.1:${reservePorts()}`
     const child = spawn(program, [`--config.file=${file}`, `--storage.tsdb.path=${data}`, `--web.listen-address=${address}`], {
       stdio: 'ignore'
     })
