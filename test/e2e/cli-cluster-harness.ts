@@ -210,6 +210,20 @@ const timeoutExitCode = 124 // This is the exit code that timeout(1) uses.
 export const statusOf = ({ dataDir }: { readonly dataDir: string }): Promise<ClusterStatus> =>
   callControl(controlSocketPath(dataDir), { method: 'status', params: {} }, runTimeoutMs) as Promise<ClusterStatus>
 
+export interface StoreLeader {
+  readonly address: string
+  readonly term: number
+  readonly restarts: number
+}
+
+/** Waits until the store has a leader. A busy machine can cause an election at any time, during which it has none. */
+export const storeLeaderOf = (cluster: { readonly dataDir: string }): Promise<StoreLeader> =>
+  until('the store has a leader', async () => {
+    const { leaders, actors } = await statusOf(cluster)
+    const leader = actors.find(({ address }) => address === leaders.store)
+    return leader && { address: leader.address, term: Number(leader.term), restarts: leader.restarts }
+  })
+
 /**
  * Returns the port of 127.0.0.1 on which the cluster currently serves a NodePort. NodePorts are drawn at random, so another
  * cluster on this host may have taken the port itself.

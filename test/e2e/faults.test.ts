@@ -8,16 +8,17 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import type { ChaosParams } from '../../lib/index.js'
 import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
-import type { ClusterStatus, ClusterStatusReport } from '../../lib/kubernetes/health/index.js'
+import type { ClusterStatusReport } from '../../lib/kubernetes/health/index.js'
 import type { RunningCluster, StartOptions } from '../../lib/testing/index.js'
 import { skipUnlessLong } from '../long.js'
-import { command, portStart, runNode, until } from './cli-cluster-harness.js'
+import { command, portStart, runNode, statusOf, storeLeaderOf, until } from './cli-cluster-harness.js'
 
 const { startCluster } = (await import(new URL('../../bundle/index.js', import.meta.url).href)) as typeof import('../../lib/index.js')
 const skip = skipUnlessLong
 const timeout = 900_000
 /** How long a fault lasts. A healthy component does its work in a few milliseconds, so this delay is easy to detect. */
 const downMs = 1_000
+const killAttemptsMax = 10
 
 /** Requests work that only the target of a fault can do, and resolves when the work is done. */
 type Work = (cluster: RunningCluster, name: string) => Promise<unknown>
@@ -67,7 +68,6 @@ let count = 0
 const nextWorkName = (): string => `work-${++count}`
 const control = ({ dataDir }: RunningCluster, method: string, params = {}): Promise<unknown> =>
   callControl(controlSocketPath(dataDir), { method, params }, 60_000)
-const statusOf = (cluster: RunningCluster): Promise<ClusterStatus> => control(cluster, 'status') as Promise<ClusterStatus>
 const actorOf = async (cluster: RunningCluster, address: string) =>
   (await statusOf(cluster)).actors.find(actor => actor.address === address)
 
@@ -260,26 +260,49 @@ t.test('the API survives the loss of one of two apiservers, and faults affect st
   })
 })
 
+function lastTermLedBy({ dataDir }: RunningCluster, address: string): number {
+  const elections = [...readFileSync(`${dataDir}/logs/${address}.log`, 'utf8').matchAll(/became leader.*term\D+(\d+)/g)]
+  return Number(elections.at(-1)?.[1] ?? 0)
+}
+
+/** Kills `store:leader`, and returns who led and who was hit. An attempt is repeated if an election came between the two. */
+async function killStoreLeader(cluster: RunningCluster) {
+  for (let attempt = 1; ; attempt++) {
+    const { address: leader, term } = await storeLeaderOf(cluster)
+    const { id, targets } = await cluster.chaos.inject({ action: 'kill', stayDown: true, targets: ['store:leader'] })
+    const wasSuperseded = targets.some(target => target !== leader && lastTermLedBy(cluster, target) > term)
+    if (!wasSuperseded || attempt === killAttemptsMax) return { leader, targets }
+    await cluster.chaos.heal(id)
+  }
+}
+
 t.test('faults can target a leader, a zone or a random sample, and can all be healed at once', { skip, timeout }, async t => {
   const cluster = await start(t, { stores: 3, schedulers: 2, nodes: 4, zones: ['a', 'b'] })
   const { chaos } = cluster
   const injectAndGetTargets = async (fault: Fault, ...targets: string[]) => (await chaos.inject({ ...fault, targets })).targets
-  const lastTermLedBy = (address: string) =>
-    Number([...readFileSync(`${cluster.dataDir}/logs/${address}.log`, 'utf8').matchAll(/became leader.*term\D+(\d+)/g)].at(-1)?.[1] ?? 0)
-  for (const role of ['store', 'scheduler']) {
-    const before = (await statusOf(cluster)).leaders[role]
-    const termBefore = lastTermLedBy(before)
-    const [leader, ...others] = await injectAndGetTargets({ action: 'kill', stayDown: true }, `${role}:leader`)
-    // On a busy machine, a new store can elect another leader between the two calls.
-    t.strictSame([leader === before || lastTermLedBy(leader) > termBefore, others], [true, []], `${leader} was the leader`, { before })
-    await (role === 'store' ? writeWork : schedulingWork)(cluster, nextWorkName())
-    await chaos.resume(`${role}:leader`)
-    await until(`the former ${role} leader runs again`, async () => (await actorOf(cluster, leader))?.state === 'running')
+  const waitForFaultsToEnd = () => until('the faults have ended by themselves', async () => (await chaos.list()).faults.length === 0)
+  // The second kill has a different leader to find than the first.
+  for (let round = 0; round < 2; round++) {
+    const { leader, targets } = await killStoreLeader(cluster)
+    t.strictSame(targets, [leader], 'the fault hits the member that leads the store')
+    await writeWork(cluster, nextWorkName())
+    await chaos.resume('store:leader')
+    await until('the former store leader runs again', async () => (await actorOf(cluster, leader))?.state === 'running')
   }
-  const pauseRandomKubelets = () => injectAndGetTargets({ action: 'pause', pick: '50%', seed: 7, forMs: 1 }, 'worker-*/kubelet')
+  const scheduler = await until('a scheduler leads', async () => (await statusOf(cluster)).leaders.scheduler)
+  t.strictSame(await injectAndGetTargets({ action: 'kill', stayDown: true }, 'scheduler:leader'), [scheduler])
+  await schedulingWork(cluster, nextWorkName())
+  await chaos.resume('scheduler:leader')
+  await until('the former scheduler leader runs again', async () => (await actorOf(cluster, scheduler))?.state === 'running')
+
+  const pauseRandomKubelets = async () => {
+    const targets = await injectAndGetTargets({ action: 'pause', pick: '50%', seed: 7, forMs: 1 }, 'worker-*/kubelet')
+    await waitForFaultsToEnd()
+    return targets
+  }
   t.strictSame(await pauseRandomKubelets(), await pauseRandomKubelets())
   t.strictSame(await injectAndGetTargets({ action: 'terminate', forMs: downMs }, 'zone/b'), ['worker-2', 'worker-4'])
-  await until('these faults have ended by themselves', async () => (await chaos.list()).faults.length === 0)
+  await waitForFaultsToEnd()
   await podWorkOn('worker-2')(cluster, nextWorkName())
 
   const injectManyFaults = async (): Promise<void> => {

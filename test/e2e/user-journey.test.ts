@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { canBindLowPorts } from '../host.js'
 import { isLong } from '../long.js'
-import { hostPortOf, TestCluster, until } from './cli-cluster-harness.js'
+import { hostPortOf, storeLeaderOf, TestCluster, until } from './cli-cluster-harness.js'
 import { assertGearResourceIntact, createGearResource } from './gear-custom-resource.js'
 
 const deployment = 'nginx'
@@ -32,8 +32,6 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
     cluster.remove()
   })
   const waitForRollout = (): Promise<string> => cluster.kubectlOk('rollout', 'status', `deployment/${deployment}`)
-  const leaderOf = async (component: string): Promise<string> =>
-    until(`${component} has a leader`, async () => (await cluster.status()).leaders[component])
   let nodePort = 0
   const fetchFromNodePort = async () => fetchPage(`http://127.0.0.1:${await hostPortOf(cluster, nodePort)}/`)
 
@@ -175,21 +173,23 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
 
   for (const power of isLong ? [false, true] : [true]) {
     await t.test(`writes continue after the store leader is killed${power ? ' with its power' : ''}`, async t => {
-      const leader = await leaderOf('store')
+      const leader = await storeLeaderOf(cluster)
       await cluster.kubectlOk('create', 'configmap', `before-${power}`, '--from-literal=a=b')
-      await cluster.kabukiOk('chaos', 'kill', leader, ...(power ? ['--power'] : []))
+      await cluster.kabukiOk('chaos', 'kill', leader.address, ...(power ? ['--power'] : []))
       const startedMs = performance.now()
-      await until(
-        'a write succeeds',
-        async () => (await cluster.kubectl('create', 'configmap', `after-${power}`, '--from-literal=a=b')).code === 0
-      )
+      // Each attempt has its own name, because a failed create may still have taken effect.
+      let attempts = 0
+      await until('a write succeeds', () => cluster.kubectlOk('create', 'configmap', `after-${power}-${++attempts}`, '--from-literal=a=b'))
       t.comment(`writes went on ${Math.round(performance.now() - startedMs)} ms after the kill (kubectl's own time included)`)
       t.equal((await cluster.kubectl('get', 'configmap', `before-${power}`)).code, 0, 'the acknowledged write is not lost')
       await assertGearResourceIntact(t, cluster)
-      // On a busy machine, the member may win an election again.
-      await until('the member is back', async () =>
-        ['follower', 'leader'].includes((await cluster.status()).actors.find(({ address }) => address === leader)?.role)
+      // The member may have won the election that its death caused, so either role is correct.
+      const member = await until('the member is back in a later term', async () =>
+        (await cluster.status()).actors.find(
+          ({ address, role, term }) => address === leader.address && ['follower', 'leader'].includes(role) && term > leader.term
+        )
       )
+      t.equal(member.restarts, leader.restarts + 1, 'the member has restarted exactly once')
     })
   }
 
