@@ -97,6 +97,7 @@ for (const runtime of ['stand-in', 'runc'].filter(name => name.includes(process.
     const probeFlagResult = await chaosRun(
       '--for=1s',
       '--faults=slow',
+      '--seed=1',
       '--probe={ call: service/web, node: worker-2, answered: { atMost: 0% } }'
     )
     t.hasStrict(JSON.parse(probeFlagResult.stdout), { ok: false, probes: [{ nodes: ['worker-2'] }] }, '--probe takes options and bounds')

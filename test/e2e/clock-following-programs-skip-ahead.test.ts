@@ -59,7 +59,8 @@ async function followsTheClock(t: Test, command: string[], options: { readonly c
   await once(slow, 'listening')
   t.teardown(() => slow.close().closeAllConnections())
   const cluster = await clusterFor(t)
-  await cluster.advance(800 * dayMs)
+  // The middle of a later year is far from both New Year's Eves, whatever the date is today.
+  await cluster.advance(Date.UTC(new Date().getUTCFullYear() + 2, 6) - Date.now())
   const { metadata } = await cluster.client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'now' } })
   const url = `http://127.0.0.1:${(slow.address() as AddressInfo).port}`
   const program = await cluster.run([...command, url], { ...options, env: { TZ: 'UTC' } })
@@ -88,7 +89,9 @@ async function followsTheClock(t: Test, command: string[], options: { readonly c
 t.test("a Go program follows the cluster's clock, and uses real time without a cluster", withGo, async t => {
   const program = join(t.testdir(), 'timers')
   execFileSync('go', ['build', '-buildvcs=false', kabuki('clock', 'go-flag'), '-o', program, '.'], { cwd: 'test/e2e/clock' })
-  t.equal(execFileSync(program, { encoding: 'utf8' }), `year ${new Date().getFullYear()}\nslept 0\n`)
+  const yearBefore = new Date().getFullYear()
+  const output = execFileSync(program, { encoding: 'utf8' })
+  t.match(output, new RegExp(`^year (${yearBefore}|${new Date().getFullYear()})\nslept 0\n$`))
   await followsTheClock(t, [program], {})
 })
 

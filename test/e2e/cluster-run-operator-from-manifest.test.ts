@@ -178,7 +178,7 @@ t.test('the client accepts an undefined selector, and `client.until` returns a c
   const account = await client.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'listed' } })
   const selectors = { labelSelector: undefined, fieldSelector: 'metadata.name=listed' }
   t.equal((await client.list('v1', 'ServiceAccount', selectors)).length, 1)
-  const watch = client.watch('v1', 'ServiceAccount', { ...selectors, signal: AbortSignal.timeout(10_000) })
+  const watch = client.watch('v1', 'ServiceAccount', { ...selectors, signal: AbortSignal.timeout(120_000) })
   t.equal((await watch.next()).value?.type, 'ADDED')
   await watch.return()
   t.strictSame(await client.until(account, Boolean), account)

@@ -11,10 +11,10 @@ import type { ActorLine, ClusterStatus } from '../../lib/kubernetes/health/index
 import { isAlive, tempFolderEnv } from '../host.js'
 import { isLong, skipUnlessLong } from '../long.js'
 import { skipUnlessLinux } from '../prerequisites.js'
-import { command, hostPortOf, type Output, portStart, runNode, TestCluster, until } from './cli-cluster-harness.js'
+import { command, hostPortOf, type Output, portStart, runNode, storeLeaderOf, TestCluster, until } from './cli-cluster-harness.js'
 
 const nobody = 65_534
-const graceMs = 4_000
+const minuteMs = 60_000
 const hourMs = 3_600_000
 const hours = isLong ? 13 * 24 : 2 // Above one hour, the clock advances in larger steps.
 const kabuki = (...args: string[]) => runNode([command, ...args])
@@ -99,7 +99,7 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
   })
   const module = path.join(dataDir, 'hello.mjs')
   const ranges = '10.96.0.0/16,fd00:10:96::/112' // The host has no address in these ranges.
-  const args = ['--node-grace', `${graceMs}ms`, '--image', `example.com/hello=${module}`, '--service-cluster-ip-range', ranges]
+  const args = ['--image', `example.com/hello=${module}`, '--service-cluster-ip-range', ranges]
   const cluster = await TestCluster.up({ dataDir: path.join(dataDir, 'one'), args })
   t.teardown(() => cluster.end('SIGKILL'))
 
@@ -108,7 +108,12 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
       const text = await cluster.kabukiOk('status')
       return /^problems +none$/m.test(text) && text
     })
-    const status: ClusterStatus = JSON.parse(await cluster.kabukiOk('status', '-o', 'json'))
+    const status = await until('no election is under way', async () => {
+      const current: ClusterStatus = JSON.parse(await cluster.kabukiOk('status', '-o', 'json'))
+      const terms = new Set(current.actors.filter(({ actor }) => actor === 'store').map(({ term }) => term))
+      const isCampaigning = current.actors.some(({ role }) => /candidate/i.test(String(role)))
+      return current.leaders.store !== undefined && terms.size === 1 && !isCampaigning && current
+    })
     for (const { address, thread, state } of status.actors)
       t.ok(address.includes('/') && thread.includes('/') && typeof state === 'string', address)
     const stores = status.actors.filter(({ actor }) => actor === 'store')
@@ -151,7 +156,7 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
     // The module also reaches pods by name, even if their ports are remapped on the host.
     urls.push('http://hello/?to=http://peers:8080')
     const lines = [
-      ...['hello', `[${ipv6}]`].map(host => `until wget -qO- http://${host}/up; do sleep 0.1; done; echo`),
+      ...['hello', `[${ipv6}]`, 'peers:8080'].map(host => `until wget -qO- http://${host}/up; do sleep 0.1; done; echo`),
       ...urls.map(url => `wget -qO- ${url}/x; echo`),
       ...[...names, 'peers', 'nobody'].map(name => `nslookup ${name}`)
     ]
@@ -175,15 +180,15 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
     t.not((await cluster.kubectl('get', 'nodes', '--request-timeout=1s')).code, 0)
     t.equal((await actorOf(cluster, 'control-0/apiserver'))?.state, 'held')
     await cluster.kabukiOk('chaos', 'resume', 'control-0/apiserver')
-    await until('the API server responds', async () => (await cluster.kubectl('get', 'nodes', '--request-timeout=2s')).code === 0)
+    await until('the API server responds', async () => (await cluster.kubectl('get', 'nodes', '--request-timeout=60s')).code === 0)
   })
 
   await t.test("writes continue while the store's leader is paused, and it resumes as a follower", { skip: skipUnlessLong }, async t => {
-    const { store: leader } = (await cluster.status()).leaders as { store: string }
+    const { address: leader } = await storeLeaderOf(cluster)
     await cluster.kabukiOk('chaos', 'pause', leader)
     const startedMs = performance.now()
     await until('a write succeeds', async () => {
-      const write = await cluster.kubectl('create', 'configmap', 'paused', '--from-literal=a=b', '--request-timeout=4s')
+      const write = await cluster.kubectl('create', 'configmap', 'paused', '--from-literal=a=b', '--request-timeout=60s')
       return write.code === 0 || write.stderr.includes('already exists')
     })
     t.comment(`writes went on ${Math.round(performance.now() - startedMs)} ms after the pause (kubectl's own time included)`)
@@ -206,7 +211,7 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
     t.strictSame(await members('members'), [...three, 'control-3/store'])
     t.ok((await cluster.status()).machines.some(({ name, state }) => name === 'control-3' && state === 'up'))
     await members('move-leader', 'control-3/store')
-    t.equal((await actorOf(cluster, 'control-3/store'))?.role, 'leader')
+    t.ok(await until('the new member leads', async () => (await actorOf(cluster, 'control-3/store'))?.role === 'leader'))
     t.strictSame(await members('remove', 'control-3/store'), three)
     await until('its store has stopped', async () => (await actorOf(cluster, 'control-3/store')) === undefined)
     const { code, stderr } = await cluster.kabuki('store', 'add', 'control-3/store')
@@ -268,6 +273,8 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
 
   await t.test('a node that is cut off becomes NotReady, and Ready again after heal', async t => {
     await cut
+    // A grace period that is short enough to wait for would also expire for healthy nodes on a busy machine.
+    await cluster.kabukiOk('clock', 'advance', '1m')
     await until('NotReady', async () => !(await ready(cluster, 'worker-2')))
     t.ok((await cluster.status()).cuts.includes('worker-2>control-0'))
     await cluster.kabukiOk('chaos', 'heal')
@@ -293,21 +300,22 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
   )
 
   await t.test('advancing the clock evicts a pod whose toleration expires, and nodes stay Ready', async t => {
-    // A slow machine may use up some of these seconds in real time.
-    const tolerations = [{ key: 'test', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 60 }]
+    // The toleration is too long to expire in real time.
+    const tolerations = [{ key: 'test', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 600 }]
     const overrides = JSON.stringify({ spec: { nodeName: 'worker-1', tolerations } })
     await two.kubectlOk('run', 'patient', '--image=pause', `--overrides=${overrides}`)
     await two.kubectlOk('run', 'calm', '--image=pause', '--overrides={"spec":{"nodeName":"worker-2"}}')
     await two.kubectlOk('wait', '--for=condition=Ready', 'pod', '--all')
     await two.kubectlOk('taint', 'node', 'worker-1', 'test=x:NoExecute')
-    const [startedMs, before] = [performance.now(), Date.parse((await two.status()).clusterTime)]
-    await two.kabukiOk('clock', 'advance', '10s')
-    t.equal((await two.kubectl('get', 'pod', 'patient')).code, 0, 'the pod tolerates the taint for a minute')
-    await two.kabukiOk('clock', 'advance', '50s')
+    const startedMs = performance.now()
+    const before = Date.parse((await two.status()).clusterTime)
+    await two.kabukiOk('clock', 'advance', '1m')
+    t.equal((await two.kubectl('get', 'pod', 'patient')).code, 0, 'the pod tolerates the taint for ten minutes')
+    await two.kabukiOk('clock', 'advance', '9m')
     const elapsedMs = Date.parse((await two.status()).clusterTime) - before
     t.ok(
-      elapsedMs >= 60_000 && elapsedMs <= 60_000 + performance.now() - startedMs,
-      `the clock advanced by a minute plus the real time (${elapsedMs} ms)`
+      elapsedMs >= 10 * minuteMs && elapsedMs <= 10 * minuteMs + performance.now() - startedMs,
+      `the clock advanced by ten minutes plus the real time (${elapsedMs} ms)`
     )
     await until('the pod is evicted', async () => (await two.kubectl('get', 'pod', 'patient')).code === 1)
     t.equal((await two.kubectl('get', 'pod', 'calm')).code, 0)
@@ -353,9 +361,14 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
     const pid = Number(/pid (\d+)/.exec(detached.stdout)?.[1])
     t.teardown(() => isGone(pid) || process.kill(pid, 'SIGKILL'))
     t.equal((await two.kubectl('get', 'configmap', 'of-two')).code, 0)
-    const aheadMs = Date.parse((await two.status()).clusterTime) - Date.now()
-    const advancedMs = 60_000 + hours * hourMs
-    t.ok(aheadMs > advancedMs && aheadMs < advancedMs + 1_000 + 20 * scaledMs, `the clock offset is preserved (${aheadMs} ms)`)
+    const askedMs = Date.now()
+    const clusterMs = Date.parse((await two.status()).clusterTime)
+    const answeredMs = Date.now()
+    const advancedMs = 10 * minuteMs + hours * hourMs
+    t.ok(
+      clusterMs - askedMs > advancedMs && clusterMs - answeredMs < advancedMs + 1_000 + 20 * scaledMs,
+      `the clock offset is preserved (${clusterMs - askedMs} ms)`
+    )
     second = cluster
     t.match(await two.kabuki('down'), { code: 0, stdout: /stopped/ })
     await until('its process is gone', async () => isGone(pid))

@@ -8,7 +8,7 @@ import t from 'tap'
 import { StreamReader } from '../../lib/dashboard/stream/index.js'
 import { TraceReader, type TraceRecord } from '../../lib/runtime/trace/index.js'
 import { openChromium, unlessChromium } from '../dashboard/browser.js'
-import { TestCluster, until } from './cli-cluster-harness.js'
+import { storeLeaderOf, TestCluster, until } from './cli-cluster-harness.js'
 import { testDashboardActions } from './dashboard-actions.js'
 import { testConsoles } from './dashboard-consoles.js'
 
@@ -17,6 +17,7 @@ t.teardown(async () => {
   await cluster.end()
   cluster.remove()
 })
+const browserTimeoutMs = 120_000
 const dashboardUrl = /^ {2}dashboard +(\S+)$/m.exec(cluster.output)?.[1] ?? ''
 
 /** Sends a request with arbitrary headers. `fetch` cannot be used because it sets the Host header itself. */
@@ -56,6 +57,22 @@ class StreamObserver {
   }
 }
 
+const killsMax = 20
+
+/** Kills the store's leader until another member succeeds it. A killed member restarts, and may win the election itself. */
+async function replaceStoreLeader(kill: (address: string) => Promise<void>) {
+  for (let kills = 0; kills < killsMax; kills++) {
+    const killed = await storeLeaderOf(cluster)
+    await kill(killed.address)
+    const successor = await until('a later term has a leader', async () => {
+      const leader = await storeLeaderOf(cluster)
+      return leader.term > killed.term && leader
+    })
+    if (successor.address !== killed.address) return { killed, successor }
+  }
+  throw new Error(`the killed member won ${killsMax} elections in a row`)
+}
+
 t.test('the dashboard listens on loopback, and requires its secret URL and a matching Host and Origin', async t => {
   t.match(dashboardUrl, /^http:\/\/127\.0\.0\.1:\d+\/[\w-]{32}\/$/)
   t.strictSame(JSON.parse(await cluster.kabukiOk('dashboard', '-o', 'json')), { page: dashboardUrl })
@@ -80,12 +97,14 @@ t.test('a dashboard client receives cluster events, and can apply manifests and 
     'the stream reports the new ConfigMap',
     ({ key, object }) => key === 'configmaps/default/made-here' && object !== null
   )
-  const leader = (await cluster.status()).leaders.store
-  t.match(await performAction({ deed: 'kill', target: leader, power: true }), { status: 200, text: /killed/ })
-  await waitForRecord('the stream reports the kill action', ({ what, targets }) => what === 'deed' && targets[0] === leader)
+  const { killed, successor } = await replaceStoreLeader(async target => {
+    t.match(await performAction({ deed: 'kill', target, power: true }), { status: 200, text: /killed/ })
+  })
+  await waitForRecord('the stream reports the kill action', ({ what, targets }) => what === 'deed' && targets[0] === killed.address)
   await waitForRecord(
-    'the stream reports a new leader',
-    ({ what, address, facts }) => what === 'actor' && address !== leader && facts.role === 'leader' && facts.term > 1
+    'the stream reports the new leader',
+    ({ what, address, facts }) =>
+      what === 'actor' && address === successor.address && facts.role === 'leader' && facts.term === successor.term
   )
   t.hasStrict(await performAction({ deed: 'remove', key: 'configmaps/default/made-here' }), { status: 200 })
   await waitForRecord('the stream reports the deletion', ({ key, object }) => key === 'configmaps/default/made-here' && object === null)
@@ -95,11 +114,10 @@ t.test('each dashboard view in a browser shows data of the running cluster', unl
   await cluster.kubectlOk('create', 'deployment', 'web', '--image=nginx', '--replicas=2')
   await cluster.kubectlOk('rollout', 'status', 'deployment', 'web')
   const { items } = await cluster.get('pods')
-  const { leaders, actors } = await cluster.status()
-  const leader = leaders.store as string
   const browser = await openChromium()
   t.teardown(() => browser.close())
   const tab = await browser.newPage({ viewport: { width: 1280, height: 800 } })
+  tab.setDefaultTimeout(browserTimeoutMs)
   await tab.goto(dashboardUrl)
   const openTab = (name: string) => tab.getByRole('tab', { name, exact: true }).click()
   await openTab('Objects')
@@ -118,7 +136,7 @@ t.test('each dashboard view in a browser shows data of the running cluster', unl
   await tab.getByRole('button', { name: 'Back to now' }).click()
   await tab.getByRole('treeitem').filter({ hasText: items[0].metadata.name }).first().waitFor()
   await openTab('Raft')
-  const term = actors.find(({ address }) => address === leader)?.term
+  const { address: leader, term } = await storeLeaderOf(cluster)
   await tab.getByRole('heading', { name: `${leader.split('/')[0]} is the leader of term ${term}` }).waitFor()
   // The previous leader was killed before this browser connected, but the dashboard still shows the votes of that election.
   const election = tab.getByRole('article').filter({ hasText: new RegExp(`is elected in term ${term}\\b`) })
@@ -138,19 +156,18 @@ t.test('the Kill button kills the store leader, and the dashboard shows the new 
   const browser = await openChromium()
   t.teardown(() => browser.close())
   const tab = await browser.newPage({ viewport: { width: 1280, height: 800 } })
+  tab.setDefaultTimeout(browserTimeoutMs)
   const browserErrors: string[] = []
   tab.on('pageerror', error => browserErrors.push(error.message))
   tab.on('console', message => message.type() === 'error' && browserErrors.push(message.text()))
   await tab.goto(dashboardUrl)
   const machinesPanel = tab.getByRole('navigation', { name: 'Machines' })
-  const before = (await cluster.status()).leaders.store as string
   const cardOf = (address: string) => machinesPanel.getByRole('listitem').filter({ hasText: address.split('/')[0] as string })
-  await cardOf(before).getByRole('button', { name: 'store, leader' }).click()
-  await tab.getByRole('button', { name: 'Kill', exact: true }).click()
-  const after = await until('another member becomes the leader', async () => {
-    const leader = (await cluster.status()).leaders.store
-    return leader !== before && leader
+  const { successor } = await replaceStoreLeader(async address => {
+    await cardOf(address).getByRole('button', { name: 'store, leader' }).click()
+    await tab.getByRole('button', { name: 'Kill', exact: true }).click()
   })
+  const after = successor.address
   await cardOf(after).getByRole('button', { name: 'store, leader' }).waitFor()
   await tab
     .getByRole('region', { name: 'What happened' })

@@ -8,7 +8,7 @@ import { Etcd3 } from 'etcd3'
 import t, { type Test } from 'tap'
 import { canListen } from '../../lib/cluster/free-port.js'
 import { skipUnlessLong } from '../long.js'
-import { command, type Output, portStart, runNode, TestCluster, until } from './cli-cluster-harness.js'
+import { command, type Output, portStart, runNode, storeLeaderOf, TestCluster, until } from './cli-cluster-harness.js'
 import { testCertificatesAndTokens, testUsersAndRoles } from './etcd-auth.js'
 import { Etcdctl, etcdctlSkipReason } from './etcdctl.js'
 import { reservePorts } from './host-ports.js'
@@ -178,7 +178,7 @@ t.test('the etcd API works with real clients', { skip: skipReason ?? false, time
     const { members }: { members: { name: string; ID: number }[] } = await etcd.json('member', 'list')
     t.strictSame(members.map(({ name }) => name).sort(), ['control-0', 'control-1', 'control-2'])
     const list = lines(await etcd.ok('member', 'list'))
-    const before = await getLeaderStatus()
+    const before = await until('the store has a leader', getLeaderStatus)
     const next = list.find(line => !line.includes(before.Endpoint)) as string
     t.match(await etcd.ok('move-leader', next.split(',')[0] as string), 'Leadership transferred')
     await until('the chosen member becomes the leader', async () => next.includes((await getLeaderStatus()).Endpoint))
@@ -279,7 +279,10 @@ t.test('the etcd API works with real clients', { skip: skipReason ?? false, time
   })
 
   t.test('all endpoints report their status, are healthy and have equal hashes', async t => {
-    const statuses: any[] = await etcd.json('endpoint', 'status')
+    const statuses = await until('the members agree on their leader', async () => {
+      const current: any[] = await etcd.json('endpoint', 'status')
+      return current.every(({ Status }) => Status.leader > 0 && Status.leader === current[0].Status.leader) && current
+    })
     t.equal(statuses.length, 3)
     t.equal(new Set(statuses.map(({ Status }) => Status.header.member_id)).size, 3, 'each endpoint has a different member ID')
     t.equal(new Set(statuses.map(({ Status }) => Status.header.cluster_id)).size, 1)
@@ -309,8 +312,7 @@ t.test('the etcd API works with real clients', { skip: skipReason ?? false, time
   })
 
   t.test('clients keep working when the leader is killed', { skip: skipUnlessLong }, async t => {
-    const getStoreLeader = async (): Promise<string> => (await cluster.status()).leaders.store as string
-    const leader = await getStoreLeader()
+    const { address: leader } = await storeLeaderOf(cluster)
     const at = Number(/control-(\d)/.exec(leader)?.[1])
     const otherEndpoints = endpoints.filter((_, index) => index !== at)
     const watch = new Etcdctl(cluster, [endpoints[at] as string]).start('watch', 'after')

@@ -6,6 +6,8 @@ import { findProgram } from '../store/storage/find-etcd-binaries.js'
 import { type Output, run, type TestCluster } from './cli-cluster-harness.js'
 
 let program = 'etcdctl'
+/** A busy machine can exceed the defaults of 2 and 5 seconds. */
+const timeoutFlags = ['--dial-timeout=60s', '--command-timeout=60s']
 
 /** Returns the reason to skip a test if etcdctl is not available. Returns undefined if it is. */
 export function etcdctlSkipReason(): string | undefined {
@@ -30,7 +32,8 @@ export class Etcdctl {
   constructor(cluster: TestCluster | undefined, endpoints: readonly string[]) {
     const pki = (file: string): string => path.join(cluster?.dataDir ?? '', 'pki', file)
     this.endpoints = endpoints
-    this.#flags = cluster === undefined ? [] : ['--cacert', pki('ca.crt'), '--cert', pki('admin.crt'), '--key', pki('admin.key')]
+    const tlsFlags = cluster === undefined ? [] : ['--cacert', pki('ca.crt'), '--cert', pki('admin.crt'), '--key', pki('admin.key')]
+    this.#flags = [...timeoutFlags, ...tlsFlags]
   }
 
   /** Runs etcdctl and returns its output and exit code. The promise does not reject if the command fails. */

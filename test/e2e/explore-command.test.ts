@@ -101,7 +101,7 @@ t.test('a setup that fails without any fault is reported with a suggested fix', 
   const folder = createProject(t, {
     'idle.mjs': `${watchLoopSource} console.log('seen')`,
     // `replicas` indicates progress, so it is never masked in comparisons. Each process writes a different value.
-    'fickle.mjs': `${watchLoopSource} await client.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' }, data: { replicas: String(process.pid % 10_000) } })`,
+    'fickle.mjs': `${watchLoopSource} await client.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' }, data: { replicas: String(process.pid) } })`,
     'typo.yaml': `${site}spec: { greting: Hello }`,
     'other.yaml': 'apiVersion: v1\nkind: Secret\nmetadata: { name: a, namespace: unmade }',
     'typo.mjs': 'export const step = []'

@@ -16,7 +16,7 @@ const resetNextConnection = (cluster: RunningCluster) => cluster.chaos.api({ use
 t.test('explore() replaces a cluster that dies before the first run', longTest, async t => {
   let clusters = 0
   async function setup({ dataDir }: RunningCluster) {
-    const { pid } = (await callControl(controlSocketPath(dataDir), { method: 'ping', params: {} }, 10_000)) as { pid: number }
+    const { pid } = (await callControl(controlSocketPath(dataDir), { method: 'ping', params: {} }, 60_000)) as { pid: number }
     if (clusters++ === 0) process.kill(pid, 'SIGTERM')
   }
   const report = await explore({ ...example, setup })

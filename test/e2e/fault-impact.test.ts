@@ -18,7 +18,7 @@ t.test('commands report the impact of faults on a cluster with a workload', { sk
   }
   await cluster.kubectlOk('create', 'deployment', 'web', '--image', 'nginx')
   await cluster.kubectlOk('expose', 'deployment', 'web', '--port', '80')
-  await cluster.kubectlOk('rollout', 'status', 'deployment/web', '--timeout', '60s')
+  await cluster.kubectlOk('rollout', 'status', 'deployment/web')
 
   await t.test('`chaos --wait` reports the time to each stage of recovery after the store leader is killed', async t => {
     const { code, report } = await chaos('kill store:leader --for 2s --wait')
@@ -78,7 +78,7 @@ t.test('commands report the impact of faults on a cluster with a workload', { sk
     )
     t.strictSame((await chaos('run --faults crash --for 2s --seed 1')).report.drawn, report.drawn)
     await cluster.kubectlOk('delete', 'pods', '--all')
-    await cluster.kubectlOk('rollout', 'status', 'deployment/web', '--timeout', '60s')
+    await cluster.kubectlOk('rollout', 'status', 'deployment/web')
   })
 
   await t.test('`chaos run` fails if a Deployment has not recovered afterwards', async t => {

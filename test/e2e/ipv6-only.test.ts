@@ -40,8 +40,10 @@ t.test('an IPv6-only cluster gives reachable IPv6 addresses to nodes, pods and S
 
   // The first annotation is `kabuki.dev/port-80`.
   const [hostAddress] = Object.values((await cluster.get('pod', 'web')).metadata.annotations)
-  for (const host of [hostAddress, `127.0.0.1:${await hostPortOf(cluster, nodePort)}`])
-    t.match(await (await fetch(`http://${host}/`)).text(), /Welcome to nginx/, `the host reaches the pod at ${host}`)
+  const fetchFrom = async (host: unknown) => (await fetch(`http://${host}/`)).text()
+  t.match(await fetchFrom(hostAddress), /Welcome to nginx/, `the host reaches the pod at ${hostAddress}`)
+  const page = await until('the NodePort responds', async () => fetchFrom(`127.0.0.1:${await hostPortOf(cluster, nodePort)}`))
+  t.match(page, /Welcome to nginx/, 'the host reaches the pod at its NodePort')
 
   t.equal(await cluster.end(), 0)
   const ipv4Start = TestCluster.up({ dataDir: cluster.dataDir, args: ['--nodes', '1', '--stores', '1'] })

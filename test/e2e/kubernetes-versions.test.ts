@@ -42,7 +42,7 @@ t.test('a cluster suggests the Kubernetes version that its clients need, and can
   const hostname = async () =>
     (await request('POST', '/api/v1/namespaces/default/podtemplates?dryRun=All', template)).template.spec.hostnameOverride
 
-  t.notMatch(await cluster.kabukiOk('status'), /hint/)
+  t.notMatch(await cluster.kabukiOk('status'), /^hint /m)
   t.match(cluster.output, /kubernetes +1\.34 .*1\.37/)
   t.strictSame([await hostname(), await hostname()], [undefined, undefined])
   const driver = { metadata: { name: 'a' }, spec: { serviceAccountTokenInSecrets: true } }

@@ -31,7 +31,7 @@ t.test('after a sleep, the clock catches up, keeps a deliberate offset, and evic
   await cluster.runtime.advanceClock(hourMs, hourMs)
 
   behindMs -= 8 * hourMs
-  await until('the clock to catch up', async () => hoursAhead() === 1, 30_000)
+  await until('the clock to catch up', async () => hoursAhead() === 1)
   await cluster.runtime.advanceClock(30_000)
   t.strictSame(
     (await client.list('v1', 'Pod')).map(({ metadata }) => metadata.resourceVersion),

@@ -40,7 +40,7 @@ await run('client', 'worker-1', 'busybox', '--', 'sleep', 'infinity')
 await cluster.kubectlOk('expose', 'pod', 'web', '--port', '80', '--type', 'NodePort')
 await cluster.kubectlOk('expose', 'pod', 'web', '--name', 'closed', '--port', '81', '--type', 'NodePort')
 await cluster.kubectlOk('create', 'ingress', 'web', '--rule', '/*=web:80')
-await cluster.kubectlOk('wait', '--for=condition=Ready', 'pod', '--all', '--timeout=60s')
+await cluster.kubectlOk('wait', '--for=condition=Ready', 'pod', '--all')
 const podIp = (await cluster.get('pod', 'web')).status.podIP
 const nodePortOf = async (name: string) => (await cluster.get('service', name)).spec.ports[0].nodePort
 const ingress = await until(

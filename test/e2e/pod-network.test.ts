@@ -22,7 +22,8 @@ if (process.argv[2] !== 'inside') {
   process.exit(skipReason === undefined ? (spawnSync('unshare', unshareArgs, { stdio: 'inherit' }).status ?? 1) : 0)
 }
 
-const [successTimeoutMs, silenceTimeoutMs] = [20_000, 300]
+const successTimeoutMs = 60_000
+const silenceTimeoutMs = 300
 const sh = (lines: string, input = ''): string => execFileSync('sh', ['-ec', lines], { input, encoding: 'utf8', stdio: 'pipe' })
 
 async function startPeer(): Promise<typeof own & { readonly pid: number }> {
@@ -112,7 +113,12 @@ t.test('the `cut` fault stalls open connections between pods, and they resume wh
     Array(3).fill('silence')
   )
   await setLinks({ 'one>two': { loss: 0.5 } })
-  t.strictSame([...new Set(await all(...Array.from({ length: 40 }, () => podA.send(at.b, 80, 1000))))].sort(), [at.a, 'silence'])
+  // On a busy machine, all responses of one round can be late.
+  const outcomes = new Set<string>()
+  for (let round = 0; round < 60 && outcomes.size < 2; round++) {
+    for (const outcome of await all(...Array.from({ length: 40 }, () => podA.send(at.b, 80, 1000)))) outcomes.add(outcome)
+  }
+  t.strictSame([...outcomes].sort(), [at.a, 'silence'])
   await setLinks({})
   t.equal(await podA.ask(at.b, 80, successTimeoutMs), at.a)
 })

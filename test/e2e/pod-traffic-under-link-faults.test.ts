@@ -15,7 +15,7 @@ t.test('cuts, delays and packet loss only affect traffic that crosses the faulty
     cluster.kubectlOk('run', name, '--image', image, `--overrides=${JSON.stringify({ spec: { nodeName } })}`, ...extraArgs)
   await run('web', 'worker-2', 'nginx', '--port', '80', '--expose')
   await run('client', 'worker-1', 'curlimages/curl', '--command', '--', 'sleep', 'infinity')
-  await cluster.kubectlOk('wait', '--for=condition=Ready', 'pod', '--all', '--timeout=60s')
+  await cluster.kubectlOk('wait', '--for=condition=Ready', 'pod', '--all')
   const web = (await cluster.get('pod', 'web')).status.podIP
 
   const curl = (...args: string[]) => cluster.kubectl('exec', 'client', '--', 'curl', '-sk', ...args)

@@ -102,7 +102,7 @@ await t.test('a disk fault hits the selected pods, their replacements and pods t
   await applyPod('db')
   t.match(await sh('db', 'cat deleted; sync deleted'), /kept\n.*error/)
   await cluster.kubectlOk('label', 'pod/other', 'app=db', '--overwrite')
-  await until('the fault follows the label', async () => (await sh('other', 'sync part/f')) !== '', 30_000)
+  await until('the fault follows the label', async () => (await sh('other', 'sync part/f')) !== '')
   await cluster.kabukiOk('chaos', 'heal', 'pod/app=db')
   t.equal(await sh('db', 'sync deleted'), '')
 })

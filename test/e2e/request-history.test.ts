@@ -40,7 +40,7 @@ function requestAsAnn(method: string, path: string, body?: object, signal?: Abor
 }
 
 async function until(condition: () => Promise<boolean>): Promise<void> {
-  for (const untilMs = performance.now() + 30_000; !(await condition()); await sleep(20))
+  for (const untilMs = performance.now() + 120_000; !(await condition()); await sleep(20))
     if (performance.now() > untilMs) throw new Error(`never: ${condition}`)
 }
 

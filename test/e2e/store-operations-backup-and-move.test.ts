@@ -191,7 +191,9 @@ t.test('a full disk makes the cluster read-only without a crash, and writes resu
   disk.fill(false)
   await until('there is space again', async () => !(await isFull()))
   if (missing === undefined) await until('no alarm is listed', async () => (await alarms()).length === 0)
-  await until('a write is accepted', async () => (await createConfigMap(cluster, 'after')).code === 0)
+  // Each attempt has its own name, because a failed create may still have taken effect.
+  let attempts = 0
+  await until('a write is accepted', async () => (await createConfigMap(cluster, `after-${++attempts}`)).code === 0)
   const after = await cluster.status()
   const storeRestarts = ({ actors }: typeof after): unknown =>
     actors.filter(({ actor }) => actor === 'store').map(({ address, restarts }: any) => [address, restarts])

@@ -37,17 +37,18 @@ const manifest = {
     {
       apiVersion: 'v1',
       kind: 'Pod',
+      metadata: { name: 'shell' },
+      spec: { containers: [{ name: 'c', image: 'curlimages/curl', command: ['sh', '-c', script] }] }
+    },
+    // This pod comes second, because it must find the other one in its first list.
+    {
+      apiVersion: 'v1',
+      kind: 'Pod',
       metadata: { name: 'lister' },
       spec: {
         containers: [{ name: 'c', image: 'lister', volumeMounts: [{ name: 's', mountPath: '/settings' }] }],
         volumes: [{ name: 's', configMap: { name: 'settings' } }]
       }
-    },
-    {
-      apiVersion: 'v1',
-      kind: 'Pod',
-      metadata: { name: 'shell' },
-      spec: { containers: [{ name: 'c', image: 'curlimages/curl', command: ['sh', '-c', script] }] }
     },
     ...['default', 'nobody'].map(name => ({
       apiVersion: 'v1',

@@ -26,7 +26,7 @@ const fetchPage = (url: string): Promise<string | false> =>
   })
 
 t.test('a typical user session works with the real kubectl', { timeout: 600_000 }, async t => {
-  const cluster = await TestCluster.up({ args: ['--node-grace', '6s'] })
+  const cluster = await TestCluster.up()
   t.teardown(async () => {
     await cluster.end('SIGKILL')
     cluster.remove()
@@ -224,6 +224,8 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
     const pods = await cluster.get('pods', '-l', `app=${deployment}`)
     const victim = pods.items.find((pod: any) => pod.metadata.deletionTimestamp === undefined).spec.nodeName
     await cluster.kabukiOk('chaos', 'kill', victim, '--stay-down')
+    // A grace period that is short enough to wait for would also expire for healthy nodes on a busy machine.
+    await cluster.kabukiOk('clock', 'advance', '1m')
     await until(`${victim} is NotReady`, async () => /NotReady/.test(await cluster.kubectlOk('get', 'node', victim)))
     await until('its pods run elsewhere', async () => {
       const { items } = await cluster.get('pods', '-l', `app=${deployment}`)

@@ -9,10 +9,9 @@ import t from 'tap'
 import { workerUrl } from '../../lib/cluster/bundle-urls.js'
 import { Cluster } from '../../lib/cluster/index.js'
 import { readKubeconfig } from '../../lib/cluster/pki/kubeconfig.js'
-import type { ClusterStatus } from '../../lib/kubernetes/health/index.js'
 import type { Ref } from '../../lib/runtime/actor/index.js'
 import { isLong, skipUnlessLong } from '../long.js'
-import { command, portStart, runNode, until } from './cli-cluster-harness.js'
+import { command, portStart, runNode, storeLeaderOf, until } from './cli-cluster-harness.js'
 import { connectHttp2, type Kubeconfig, requestOverHttp2 } from './raw-requests.js'
 import type { WatcherActorArgs, WatcherActorProtocol } from './watcher-actor.js'
 
@@ -229,8 +228,7 @@ t.test(
     }
 
     await waitForWrites(50)
-    const { leaders } = JSON.parse(await kabuki('status', '-o', 'json')) as ClusterStatus
-    await kabuki('chaos', 'kill', leaders.store as string)
+    await kabuki('chaos', 'kill', (await storeLeaderOf(cluster)).address)
     await waitForWrites(50)
     await kabuki('chaos', 'kill', 'control-0/apiserver')
     await waitForWrites(50)

@@ -1,4 +1,4 @@
-// A client for several API servers. It sends each request and each watch to a random server, and never retries.
+// A client for several API servers. It sends each request and each watch to the next server in turn, and never retries.
 
 import { ApiConnection, type ApiRequest, type HttpProtocol } from '../../../lib/chaos/runner/api-connection.js'
 import type { AdminCredentials } from '../../../lib/chaos/runner/credentials.js'
@@ -9,6 +9,7 @@ const backoffMs = 5_000
 
 export class LoadBalancingClient {
   readonly #servers: { readonly connection: ApiConnection; backoffUntilMs: number }[]
+  #pickCount = 0
 
   constructor(servers: readonly AdminCredentials[], protocol: HttpProtocol) {
     this.#servers = servers.map(credentials => ({ connection: new ApiConnection(credentials, protocol), backoffUntilMs: 0 }))
@@ -32,6 +33,6 @@ export class LoadBalancingClient {
   #pick() {
     const healthy = this.#servers.filter(({ backoffUntilMs }) => backoffUntilMs < performance.now())
     const candidates = healthy.length > 0 ? healthy : this.#servers
-    return candidates[Math.floor(Math.random() * candidates.length)] as (typeof candidates)[number]
+    return candidates[this.#pickCount++ % candidates.length] as (typeof candidates)[number]
   }
 }

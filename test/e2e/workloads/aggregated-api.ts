@@ -69,7 +69,7 @@ export const aggregatedApi: WorkloadScenario = {
     )
     t.teardown(() => cluster.kubectl('delete', 'apiservice', `v1.${group}`))
     await kubectl('wait', `apiservice/v1.${group}`, '--for=condition=Available')
-    t.match(await kubectl('get', 'gg'), /first/)
+    t.match(await until('discovery lists the short name', () => kubectl('get', 'gg')), /first/)
     const identity = JSON.parse(
       await kubectl('get', '--raw', `${base}/whoami`, '--as', 'jane', '--as-group', 'system:masters', '--as-group', 'b')
     )

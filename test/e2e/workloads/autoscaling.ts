@@ -48,7 +48,11 @@ export const autoscaling: WorkloadScenario = {
     await waitForMemoryUsage('300Mi')
     await apply(autoscaler)
     await waitForReplicas(3)
-    t.match(await kubectl('describe', 'hpa', 'busy'), /New size: 3; reason: memory resource above target/)
+    const description = await until('the autoscaler has recorded its decision', async () => {
+      const text = await kubectl('describe', 'hpa', 'busy')
+      return text.includes('New size: 3') && text
+    })
+    t.match(description, /New size: 3; reason: memory resource above target/)
     await kubectl('rollout', 'status', 'deploy/busy')
     await kubectl('annotate', 'pods', '--all', '--overwrite', `${memoryUsageAnnotation}=10Mi`)
     await waitForMemoryUsage('10Mi')

@@ -34,7 +34,14 @@ const lookupPod = (namespace: string) => ({
         command: [
           'sh',
           '-c',
-          `dig +short _http._tcp.web.${namespace}.svc.cluster.local SRV; cat /etc/resolv.conf; wget -qO- web | grep -o '<title>.*</title>'; until wget -qO page ${externalIp}; do sleep 0.1; done; grep -c Welcome page`
+          [
+            'until wget -qO page web; do sleep 0.1; done', // The Service gets its endpoint a moment after the pod is Ready.
+            `dig +short _http._tcp.web.${namespace}.svc.cluster.local SRV`,
+            'cat /etc/resolv.conf',
+            "wget -qO- web | grep -o '<title>.*</title>'",
+            `until wget -qO page ${externalIp} 2>/dev/null; do sleep 0.1; done`,
+            'grep -c Welcome page'
+          ].join('\n')
         ]
       }
     ]
