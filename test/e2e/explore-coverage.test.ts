@@ -9,10 +9,10 @@ import { explore } from '../../lib/index.js'
 import { findExecutable } from '../../lib/runtime/platform/index.js'
 import { startCluster, terminate } from '../../lib/testing/index.js'
 import { goModule } from '../explore/go-coverage-fixture.js'
+import { skipUnlessSignals } from '../prerequisites.js'
 import { until } from './cli-cluster-harness.js'
 
-const isWindows = process.platform === 'win32'
-const skip = isWindows || (!findExecutable('go', process.env.PATH ?? '', '.') && 'there is no Go')
+const skip = skipUnlessSignals || (!findExecutable('go', process.env.PATH ?? '', '.') && 'there is no Go')
 const timeout = 600_000
 const operator = `const { Client } = await import('${new URL('../../lib/testing/client.js', import.meta.url)}')
   const client = new Client(process.env.KUBECONFIG)
@@ -36,7 +36,7 @@ t.test('the report names the functions that no run reached, and `go tool covdata
   t.match(go('tool', 'covdata', 'percent', '-i', 'coverage'), /50\.0% of statements/, 'Go also counts the generated statement')
 })
 
-t.test('a program that ignores SIGTERM is killed, and that is not a crash', { skip: isWindows, timeout }, async t => {
+t.test('a program that ignores SIGTERM is killed, and that is not a crash', { skip: skipUnlessSignals, timeout }, async t => {
   const cluster = await startCluster({ nodes: 0, threads: 'one' })
   t.teardown(() => cluster.stop())
   const program = await cluster.run(['sh', '-c', 'trap "" TERM; echo ready; sleep 3600'])

@@ -8,9 +8,10 @@ import t from 'tap'
 import { ClusterPool } from '../../lib/explore/runner/cluster-pool.js'
 import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
 import { sustainedLoadOptions } from '../../lib/runtime/threads/index.js'
+import { skipUnlessLinux } from '../prerequisites.js'
 import { command as kabuki, until } from './cli-cluster-harness.js'
 
-const linuxTest = { timeout: 600_000, skip: process.platform !== 'linux' && 'it reads /proc' }
+const linuxTest = { timeout: 600_000, skip: skipUnlessLinux }
 const limitMs = 60_000
 const command = [process.execPath, 'examples/explore/operator.mjs']
 const crds = 'examples/explore/crd.yaml'

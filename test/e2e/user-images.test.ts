@@ -47,7 +47,7 @@ async function runPod(name: string, container: object, spec: object = {}): Promi
 }
 
 t.test('Node and Python servers run as Deployments, respond to probes, and restart after their node is killed', onlyLong, async t => {
-  if (!hasPython) t.skip('Python: there is no python3')
+  if (!hasPython) t.pass('a Python server runs as a Deployment', { skip: 'there is no python3' })
   const servers = { 'node-app': [process.execPath, 'server.mjs'], ...(hasPython && { 'python-app': ['python3', 'server.py'] }) }
   const names = Object.keys(servers)
   await cluster.kubectlOk('apply', ...names.map(name => `--filename=${examples}/${name}.yaml`))
