@@ -228,9 +228,9 @@ export const storeLeaderOf = (cluster: { readonly dataDir: string }): Promise<St
  * Returns the port of 127.0.0.1 on which the cluster currently serves a NodePort. NodePorts are drawn at random, so another
  * cluster on this host may have taken the port itself.
  */
-export async function hostPortOf(cluster: { readonly dataDir: string }, nodePort: number): Promise<number> {
+export async function hostPortOf(cluster: { readonly dataDir: string }, nodePort: number, transport = 'TCP'): Promise<number> {
   const moves = (await statusOf(cluster)).actors.map(({ moved }) => moved).join(', ')
-  const move = new RegExp(`127\\.0\\.0\\.1:${nodePort}\\S* at 127\\.0\\.0\\.1:(\\d+)`).exec(moves)
+  const move = new RegExp(`${transport} 127\\.0\\.0\\.1:${nodePort} at 127\\.0\\.0\\.1:(\\d+)`).exec(moves)
   return Number(move?.[1] ?? nodePort)
 }
 

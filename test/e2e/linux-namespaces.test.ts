@@ -91,7 +91,7 @@ t.test('the host reaches load balancers and NodePorts, by TCP and UDP', async t 
   t.equal(await until('the load balancer responds', () => get(`${address}:8080`)), 'web')
   t.equal(await until('the NodePort responds', async () => get(`127.0.0.1:${await hostPortOf(cluster, tcp)}`)), 'web')
   const tcpOnHost = await hostPortOf(cluster, tcp)
-  t.equal(await until('a UDP response arrives', async () => exchangeUdp(await hostPortOf(cluster, udp), 'hostname')), 'web')
+  t.equal(await until('a UDP response arrives', async () => exchangeUdp(await hostPortOf(cluster, udp, 'UDP'), 'hostname')), 'web')
   await cluster.client.delete(web)
   t.ok(await until('the NodePort is released on the host', async () => (await listen(net.createServer(), tcpOnHost)).close()))
 })
@@ -116,6 +116,7 @@ t.test('a NodePort that is in use on the host is served on another port, and can
   }
   await cluster.client.apply([service('back', { type: 'NodePort', ports: [{ port: 80, nodePort }] }), slice])
   const fallbackPort = await servedPort(`Port ${nodePort} is taken by another program of this host and`)
+  t.equal(await until('the status lists the move', async () => (await hostPortOf(cluster, nodePort)) === Number(fallbackPort)), true)
   const bytes = randomBytes(8 << 20)
   t.equal(String(await exchange('127.0.0.1', Number(fallbackPort), bytes)), `hello ${digestOf(bytes)}`)
 })
