@@ -11,6 +11,8 @@ import { openChromium, unlessChromium } from '../dashboard/browser.js'
 import { skipUnlessLong } from '../long.js'
 import { type TestCluster, until } from './cli-cluster-harness.js'
 
+/** A busy machine can exceed Playwright's default of 30 seconds. */
+export const browserTimeoutMs = 120_000
 const onlyLong = { skip: skipUnlessLong }
 const targetQuery = 'namespace=default&pod=talker&container=talker'
 const handshake = {
@@ -40,6 +42,7 @@ export async function testConsoles(t: Test, cluster: TestCluster, dashboardUrl: 
     const browser = await openChromium()
     t.teardown(() => browser.close())
     const tab = await browser.newPage({ viewport: { width: 1280, height: 800 } })
+    tab.setDefaultTimeout(browserTimeoutMs)
     const browserErrors: string[] = []
     tab.on('pageerror', error => browserErrors.push(error.message))
     tab.on('console', message => message.text().includes('Content Security Policy') && browserErrors.push(message.text()))

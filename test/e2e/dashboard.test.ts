@@ -10,14 +10,13 @@ import { TraceReader, type TraceRecord } from '../../lib/runtime/trace/index.js'
 import { openChromium, unlessChromium } from '../dashboard/browser.js'
 import { storeLeaderOf, TestCluster, until } from './cli-cluster-harness.js'
 import { testDashboardActions } from './dashboard-actions.js'
-import { testConsoles } from './dashboard-consoles.js'
+import { browserTimeoutMs, testConsoles } from './dashboard-consoles.js'
 
 const cluster = await TestCluster.up({ args: ['--nodes', '1'] })
 t.teardown(async () => {
   await cluster.end()
   cluster.remove()
 })
-const browserTimeoutMs = 120_000
 const dashboardUrl = /^ {2}dashboard +(\S+)$/m.exec(cluster.output)?.[1] ?? ''
 
 /** Sends a request with arbitrary headers. `fetch` cannot be used because it sets the Host header itself. */

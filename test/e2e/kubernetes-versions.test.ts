@@ -45,6 +45,8 @@ t.test('a cluster suggests the Kubernetes version that its clients need, and can
   t.notMatch(await cluster.kabukiOk('status'), /^hint /m)
   t.match(cluster.output, /kubernetes +1\.34 .*1\.37/)
   t.strictSame([await hostname(), await hostname()], [undefined, undefined])
+  // If the next requests came first, a single hint could cover both versions.
+  await until('kabuki up suggests version 1.35', async () => /--kubernetes-version\s1\.35/.test(cluster.output))
   const driver = { metadata: { name: 'a' }, spec: { serviceAccountTokenInSecrets: true } }
   await t.rejects(request('POST', '/apis/storage.k8s.io/v1/csidrivers?fieldValidation=Strict', driver), /unknown field/)
   await t.rejects(request('GET', policiesPath('v1')), /could not find the requested resource/)

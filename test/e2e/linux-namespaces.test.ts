@@ -116,7 +116,7 @@ t.test('a NodePort that is in use on the host is served on another port, and can
   }
   await cluster.client.apply([service('back', { type: 'NodePort', ports: [{ port: 80, nodePort }] }), slice])
   const fallbackPort = await servedPort(`Port ${nodePort} is taken by another program of this host and`)
-  t.equal(await until('the status lists the move', async () => (await hostPortOf(cluster, nodePort)) === Number(fallbackPort)), true)
+  t.ok(await until('the status lists the move', async () => (await hostPortOf(cluster, nodePort)) === Number(fallbackPort)))
   const bytes = randomBytes(8 << 20)
   t.equal(String(await exchange('127.0.0.1', Number(fallbackPort), bytes)), `hello ${digestOf(bytes)}`)
 })
