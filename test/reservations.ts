@@ -10,29 +10,50 @@ import { canListen, claimPort } from '../lib/cluster/free-port.js'
 import { type ClaimedAddresses, claimAddresses } from '../lib/cluster/loopback-ranges.js'
 import { portRemapOffset } from '../lib/io/sockets/host-port-mapping.js'
 
-// The pool lies below the ports of test clusters, and Linux's ephemeral ports include neither its ports nor their remapped ones.
-const poolStart = 12_000
-const poolEnd = 65_536 - portRemapOffset
+export interface PortPool {
+  readonly start: number
+  readonly end: number
+  /** The number of usable ports in a block. */
+  readonly blockSize: number
+}
+
+export interface PortBlock {
+  readonly first: number
+  release(): Promise<void>
+}
+
+/** The highest port that can be remapped is below this one. */
+const remappableEnd = 65_536 - portRemapOffset
+
+// Both pools lie below the ports that kabuki gives to programs (from 20,000), the NodePorts and the ephemeral ports.
+const smallPool: PortPool = { start: 12_000, end: remappableEnd, blockSize: 15 }
+export const clusterPool: PortPool = { start: remappableEnd, end: 20_000, blockSize: 149 }
 
 /**
- * Returns the first of `count` consecutive ports that no other test uses until this process exits. They are free on 127.0.0.1, and so are
- * the ports to which they are remapped.
+ * Claims a block whose ports are free on 127.0.0.1, as are the ports to which they are remapped. A listening socket on the port
+ * before the block holds it, so the kernel frees it when this process ends.
  */
-export async function reservePorts(count = 1): Promise<number> {
-  // Only a block's first port is claimed, because a claim would also block the test's own claims and its listeners on all addresses.
-  const blockSize = 16
-  if (count >= blockSize) throw new Error(`a test can reserve at most ${blockSize - 1} consecutive ports`)
-  for (let block = poolStart; block + blockSize <= poolEnd; block += blockSize) {
-    if ((await claimPort(block)) === undefined) continue
-    if (await areFree(block + 1, count)) return block + 1
+export async function claimPortBlock({ start, end, blockSize }: PortPool): Promise<PortBlock> {
+  for (let lock = start; lock + blockSize < end; lock += blockSize + 1) {
+    const release = await claimPort(lock)
+    if (release === undefined) continue
+    if (await areFree(lock + 1, blockSize)) return { first: lock + 1, release }
+    await release()
   }
-  throw new Error(`all ports from ${poolStart} to ${poolEnd - 1} are reserved or in use`)
+  throw new Error(`no block of ${blockSize} ports from ${start} to ${end - 1} is free: run fewer tests at once`)
+}
+
+/** Returns the first of `count` consecutive ports that no other test uses until this process exits. */
+export async function reservePorts(count = 1): Promise<number> {
+  if (count > smallPool.blockSize) throw new Error(`a test can reserve at most ${smallPool.blockSize} consecutive ports`)
+  const { first } = await claimPortBlock(smallPool)
+  return first
 }
 
 async function areFree(first: number, count: number): Promise<boolean> {
   for (let port = first; port < first + count; port++) {
     if (!(await canListen('127.0.0.1', port))) return false
-    if (!(await canListen('127.0.0.1', port + portRemapOffset))) return false
+    if (port < remappableEnd && !(await canListen('127.0.0.1', port + portRemapOffset))) return false
   }
   return true
 }

@@ -9,11 +9,12 @@ import { ClusterProcess } from '../../lib/testing/index.js'
 const operator = `
 import { Client } from '${new URL('../../lib/testing/client.js', import.meta.url)}'
 const client = new Client(process.env.KUBECONFIG)
+let writeCount = 0
 const put = (name, annotations) => client.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, annotations } })
-const renew = () => put('lock', { 'control-plane.alpha.kubernetes.io/leader': String(Math.random()) })
+const renew = () => put('lock', { 'control-plane.alpha.kubernetes.io/leader': String(++writeCount) })
 async function reconcile({ metadata }) {
   for (let count = 0; count < metadata.labels.writes; count++) {
-    await put('child', { value: String(Math.random()) })
+    await put('child', { value: String(++writeCount) })
     await renew()
   }
 }

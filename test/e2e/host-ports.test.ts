@@ -4,21 +4,22 @@ import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import t from 'tap'
-import { claimPortBlock, portStart, reservePorts } from './host-ports.js'
+import { claimPortBlock, clusterPool } from '../reservations.js'
+import { portStart, reservePorts } from './host-ports.js'
 
-t.test('another process with the same job ID gets other ports', async t => {
+t.test('another process gets other ports', async t => {
   const script = `console.log((await import('${new URL('host-ports.js', import.meta.url)}')).portStart)`
   const otherStart = Number(execFileSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8' }))
   t.ok(Math.abs(otherStart - portStart) >= 150, `${otherStart} is outside the block at ${portStart}`)
 })
 
 t.test('a block in which another program listens is not claimed', async t => {
-  const busy = await claimPortBlock()
+  const busy = await claimPortBlock(clusterPool)
   const server = createServer().listen(busy.first + 7, '127.0.0.1')
   t.teardown(() => void server.close())
   await once(server, 'listening')
   await busy.release()
-  const next = await claimPortBlock()
+  const next = await claimPortBlock(clusterPool)
   t.teardown(next.release)
   t.not(next.first, busy.first)
 })

@@ -26,7 +26,7 @@ export interface Job extends NamedJob {
 const hourMs = 3_600_000
 /** A background job may get almost no processor time for as long as the others run. */
 export const timeoutMsOf = ({ isBackground }: Pick<Job, 'isBackground'>): number => (isBackground ? 3 : 1) * hourMs
-/** Each running job gets one of nine port ranges (e2e/cli-cluster-harness.ts). The last two are for background jobs. */
+/** Each running job has a slot, whose number it gets in TAP_JOB_ID. The last two slots are for background jobs. */
 const slots = Array.from({ length: Math.min(7, 3 * availableParallelism()) }, (_, slot) => slot)
 const backgroundSlots = [7, 8]
 const sampleMs = 5_000

@@ -21,8 +21,6 @@ const timeoutS = Number(process.env.TAP_TIMEOUT ?? 1200)
 const killDelayS = 30
 /** A process that a test leaves behind can keep the output open. */
 const outputDelayMs = 10_000
-/** Processes that run at the same time get different values of TAP_JOB_ID. */
-const firstJobId = Number(process.env.TAP_JOB_ID ?? 0)
 
 const laterOptimization = process.version.startsWith('v20.') ? '--interrupt-budget=1000000' : '--invocation-count-for-turbofan=20000'
 /** Most tests of a suite end before optimized code pays for its compilation. These options save a quarter of their CPU time. */
@@ -37,14 +35,14 @@ process.once('exit', () => {
 
 export async function runSuites(suites: readonly Suite[], report: Report): Promise<void> {
   const waiting = suites.values()
-  const runWaiting = async (slot: number): Promise<void> => {
-    for (const suite of waiting) await runSuite(suite, firstJobId + slot, report)
+  const runWaiting = async (): Promise<void> => {
+    for (const suite of waiting) await runSuite(suite, report)
   }
-  await Promise.all(Array.from({ length: concurrency }, (_, slot) => runWaiting(slot)))
+  await Promise.all(Array.from({ length: concurrency }, runWaiting))
 }
 
-function start({ files, isSingleThreaded }: Suite, jobId: number): ChildProcess {
-  const env = { ...process.env, TAP_TIMEOUT: String(timeoutS), TAP_JOB_ID: String(jobId), TEST_FILES: JSON.stringify(files) }
+function start({ files, isSingleThreaded }: Suite): ChildProcess {
+  const env = { ...process.env, TAP_TIMEOUT: String(timeoutS), TEST_FILES: JSON.stringify(files) }
   const script = files.length > 1 ? suiteScript : resolve(fileURLToPath(testRoot), files[0])
   const options = files.length > 1 ? ['--disable-warning=KabukiWarning'] : []
   if (isSingleThreaded) options.push(...singleThreadedOptions)
@@ -58,12 +56,12 @@ function start({ files, isSingleThreaded }: Suite, jobId: number): ChildProcess 
   })
 }
 
-async function runSuite(suite: Suite, jobId: number, report: Report): Promise<void> {
+async function runSuite(suite: Suite, report: Report): Promise<void> {
   const startedMs = performance.now()
   const isShared = suite.files.length > 1
   const unfinished = new Set(suite.files)
   const output = new TapOutput()
-  const child = start(suite, jobId)
+  const child = start(suite)
   running.add(child)
   const lines = createInterface({ input: child.stdout })
   const closed = once(lines, 'close')

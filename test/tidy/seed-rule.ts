@@ -4,8 +4,6 @@ import type { Source } from './rules.js'
 import type { Token } from './tokens.js'
 
 const fastCheckRunners = ['assert', 'check', 'sample']
-/** These tests run real clusters, whose behaviour no seed can repeat. */
-const mayUseMathRandom = 'test/e2e/'
 
 export function checkSeeds(sources: readonly Source[]): string[] {
   const problems: string[] = []
@@ -15,8 +13,7 @@ export function checkSeeds(sources: readonly Source[]): string[] {
     for (const [at, { kind, text, line }] of code.entries()) {
       if (kind !== 'word' || code[at - 1]?.text !== '.') continue
       const owner = code[at - 2]?.text
-      if (owner === 'Math' && text === 'random' && !path.startsWith(mayUseMathRandom))
-        problems.push(`${path}:${line} uses Math.random, which has no seed: use seededRandom`)
+      if (owner === 'Math' && text === 'random') problems.push(`${path}:${line} uses Math.random, which has no seed: use seededRandom`)
       if (owner === 'fc' && text === 'configureGlobal')
         problems.push(`${path}:${line} configures fast-check for every file in the process: pass the options to each call`)
       if (owner === 'fc' && fastCheckRunners.includes(text) && !hasSeedOption(code.slice(at + 1)))
