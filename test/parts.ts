@@ -17,7 +17,8 @@ export const parts: readonly Part[] = [
   { name: 'mutation', files: /^mutation\//, isBackground: true },
   {
     name: 'simulations',
-    files: /^(chaos\/|checkers\/|faults\/(?!stacking)|kubernetes\/controllers|dashboard\/playground\/election|user-actors\/benchmark)/,
+    files:
+      /^(chaos\/|simulation\/|checkers\/|faults\/(?!stacking)|kubernetes\/controllers|dashboard\/playground\/election|user-actors\/benchmark)/,
     isBackground: true
   },
   { name: 'install', files: /^(e2e\/package-install|containers\/image-store)/, isBackground: true },

@@ -1,5 +1,6 @@
 // Tests the `kabuki sim` command as a child process.
 
+import '../slow.js'
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'

@@ -1,5 +1,6 @@
 // Tests the API checkers on small valid and invalid histories, and then on a model API server with and without bugs.
 
+import '../slow.js'
 import t from 'tap'
 import {
   type ApiHistory,

@@ -1,5 +1,6 @@
 // Tests the output and exit codes of `kabuki check`.
 
+import '../slow.js'
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import * as path from 'node:path'

@@ -1,5 +1,6 @@
 // Compares the checker's search over indeterminate writes with a brute-force search that tries every assignment.
 
+import '../slow.js'
 import t from 'tap'
 import {
   checkOperations,

@@ -1,6 +1,7 @@
 // Tests that histories survive encoding and decoding, that an invalid line is rejected with its line number, and that
 // generated histories pass.
 
+import '../slow.js'
 import t from 'tap'
 import {
   buildStoreCheckInput,

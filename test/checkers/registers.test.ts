@@ -1,5 +1,6 @@
 // Compares the register checker with a brute-force one that tries every order. It also tests limits and shrinking.
 
+import '../slow.js'
 import t from 'tap'
 import { checkRegisters, type RegisterOperation, searchRegister, shrinkRegisters } from '../../lib/checkers/index.js'
 import { integerBelow, type Random, seededRandom } from '../../lib/runtime/std/index.js'

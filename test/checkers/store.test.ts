@@ -1,3 +1,4 @@
+import '../slow.js'
 import t from 'tap'
 import {
   checkOperations,

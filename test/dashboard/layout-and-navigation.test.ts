@@ -1,6 +1,7 @@
 // Tests the dashboard's frame in a real browser, using a trace: navigation through the story, damaged files, keyboard
 // shortcuts and layout.
 
+import '../slow.js'
 import t from 'tap'
 import { formatTraceLine, traceVersion } from '../../lib/runtime/trace/index.js'
 import { openTrace, unlessChromium } from './browser.js'

@@ -1,6 +1,7 @@
 // Tests the Messages and Raft views in a real browser. The diagram shows the trace's messages, and follows a request to
 // the containers that it caused.
 
+import '../slow.js'
 import t from 'tap'
 import { ClusterHistory } from '../../lib/dashboard/cluster-history/index.js'
 import { Playground } from '../../lib/dashboard/playground/index.js'

@@ -6,6 +6,7 @@
 // `KABUKI_RECORD=1` updates the lessons, including numbers in their prose. Review the diff, because the prose may draw
 // conclusions from them. `KABUKI_SHOW=04` runs only that lesson's links, and prints their full output.
 
+import '../slow.js'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'

@@ -1,5 +1,6 @@
 // Runs the table of faults in the simulator. test/e2e/fault-table.test.ts runs it on threads.
 
+import '../slow.js'
 import t from 'tap'
 import { catalogue } from '../../lib/faults/index.js'
 import { SimulatedCluster } from '../../lib/faults/sim/index.js'

@@ -1,5 +1,6 @@
 // Tests which faults the injector keeps active after each step, and what it asks the host to do.
 
+import '../slow.js'
 import t from 'tap'
 import { emptyConditions } from '../../lib/faults/index.js'
 import { RecordingHost, runSync, topology } from './fake-cluster.js'

@@ -1,6 +1,7 @@
 // Compares the built-in kustomize with `kubectl kustomize` on generated kustomizations. It must give the same objects, or
 // say what it cannot do. `SEED=7` repeats one.
 
+import '../slow.js'
 import { join } from 'node:path'
 import t from 'tap'
 import { ManifestReader } from '../../lib/manifests/node/index.js'

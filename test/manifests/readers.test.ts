@@ -1,5 +1,6 @@
 // Runs the table of inputs against every command that reads manifests, up to the point where it would start a cluster.
 
+import '../slow.js'
 import { writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import t from 'tap'

@@ -1,10 +1,10 @@
 // Tests what probes see in the simulator, and that they report what they cannot see.
 
 import t from 'tap'
-import { formatJunitReport, readExperiment } from '../../../lib/chaos/experiment/index.js'
-import { runInSimulator } from '../../../lib/simulation/node/run-chaos-experiment.js'
-import { skipUnlessLong } from '../../long.js'
-import { faultSteps, halfSucceed, manifestsOf, mostSucceed, problemsOf, scenarios, webProbe } from './scenarios.js'
+import { formatJunitReport, readExperiment } from '../../lib/chaos/experiment/index.js'
+import { runInSimulator } from '../../lib/simulation/node/run-chaos-experiment.js'
+import { faultSteps, halfSucceed, manifestsOf, mostSucceed, problemsOf, scenarios, webProbe } from '../chaos/probe/scenarios.js'
+import { skipUnlessLong } from '../long.js'
 
 function runExperiment(probes: readonly object[], steps: readonly object[], cluster = {}, container = {}, sidecars: object[] = []) {
   const text = JSON.stringify({

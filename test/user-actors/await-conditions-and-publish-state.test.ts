@@ -1,5 +1,6 @@
 // Tests `until`, and arrays and objects in `ctx.show`, in the simulator and on threads.
 
+import '../slow.js'
 import t from 'tap'
 import { catalogUrl } from '../../lib/cluster/index.js'
 import { loadSystem } from '../../lib/user-actors/index.js'

@@ -1,5 +1,6 @@
 // Tests the systems of the search benchmark. The correct version of each passes, and no planted bug shows without faults.
 
+import '../slow.js'
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { bugs } from '../../bench/protocols/index.js'

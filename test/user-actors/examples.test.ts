@@ -1,5 +1,6 @@
 // Tests the examples of `kabuki/actors`: a seed finds each bug, and each fixed version makes progress and passes under the same faults.
 
+import '../slow.js'
 import t from 'tap'
 import { supervisorOf } from '../../actors/supervisor.js'
 import { loadSystem, simulate } from '../../lib/user-actors/index.js'

@@ -1,6 +1,7 @@
 // Tests the guided search: its abstract states, that it uses only the allowed faults, that its runs can be replayed,
 // and `kabuki sim FILE` end to end.
 
+import '../slow.js'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t from 'tap'

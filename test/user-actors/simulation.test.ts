@@ -1,5 +1,6 @@
 // Tests a user's system under faults: saved state survives, shrinking only removes faults, and a link reproduces the run.
 
+import '../slow.js'
 import t from 'tap'
 import { supervisorOf } from '../../actors/supervisor.js'
 import { isFault } from '../../lib/dashboard/actions/index.js'

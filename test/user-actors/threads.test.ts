@@ -1,5 +1,6 @@
 // Tests that `kabuki run` applies faults on real threads, and exits with the verdict.
 
+import '../slow.js'
 import { spawn, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

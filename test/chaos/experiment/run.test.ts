@@ -1,5 +1,6 @@
 // Tests experiments in the simulator: verdicts, rejections without side effects, determinism, and the examples.
 
+import '../../slow.js'
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { formatJunitReport, readExperiment, reportLines } from '../../../lib/chaos/experiment/index.js'

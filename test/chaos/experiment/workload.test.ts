@@ -1,5 +1,6 @@
 // Tests workloads of shell commands against scripted databases.
 
+import '../../slow.js'
 import t from 'tap'
 import { readSubmittedExperiment } from '../../../lib/chaos/experiment/index.js'
 import { checkHistory } from '../../../lib/chaos/experiment/workload/checks/check-history.js'

@@ -1,5 +1,6 @@
 // Runs the rebuilt outages of examples/outages in the simulator. `npm test` runs one for each part of the model.
 
+import '../../slow.js'
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { isLong, skipUnlessLong } from '../../long.js'

@@ -1,5 +1,6 @@
 // Runs the standard scenarios in the simulator, on applications that need more than their own manifests.
 
+import '../../slow.js'
 import t from 'tap'
 import { deployment, listOf, service } from './manifests.js'
 import { simulate } from './simulate.js'

@@ -1,5 +1,6 @@
 // Tests that the field comparison has the coverage that it claims, and that a failing trial is shrunk.
 
+import '../../slow.js'
 import t from 'tap'
 import { areEquivalent } from '../difference.js'
 import { fieldTrials, titleOf } from './generate-trials.js'

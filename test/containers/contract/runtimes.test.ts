@@ -1,5 +1,6 @@
 // Runs the contract suite against every container runtime.
 
+import '../../slow.js'
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'

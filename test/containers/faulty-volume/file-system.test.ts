@@ -1,5 +1,6 @@
 // Tests a mounted faulty volume from the outside, with the host's shell tools.
 
+import '../../slow.js'
 import t from 'tap'
 import { checkFuse } from '../../../lib/containers/faulty-volume/node/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'

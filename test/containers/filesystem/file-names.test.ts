@@ -1,5 +1,6 @@
 // Tests that a volume stores any Linux file name. On Linux, it also runs on an imitation of the other systems' filesystems.
 
+import '../../slow.js'
 import { deepStrictEqual } from 'node:assert'
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'

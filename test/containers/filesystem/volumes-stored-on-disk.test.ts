@@ -1,5 +1,6 @@
 // Tests that on-disk volumes survive restarts and crashes, detect damage, and cannot be escaped.
 
+import '../../slow.js'
 import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'

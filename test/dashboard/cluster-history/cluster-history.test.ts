@@ -1,5 +1,6 @@
 // Tests that the cluster history gives the same results in whatever order the records arrive, and that its size is bounded.
 
+import '../../slow.js'
 import t from 'tap'
 import { eventsMax, messagesMax, statesMax } from '../../../lib/dashboard/cluster-history/cluster-history.js'
 import { ClusterHistory, decodeStoreEvent, ObjectRecorder } from '../../../lib/dashboard/cluster-history/index.js'

@@ -1,6 +1,7 @@
 // Tests the playground in a real browser. It must produce the same runs as Node, accept faults from the user, and
 // restore a view from a link.
 
+import '../../slow.js'
 import { readFileSync } from 'node:fs'
 import type { AddressInfo, Socket } from 'node:net'
 import type { BrowserContextOptions, Page } from 'playwright-core'

@@ -1,5 +1,6 @@
 // Tests how `kabuki playground` serves or exports the site, validates links and traces, and opens a browser.
 
+import '../../slow.js'
 import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { get } from 'node:http'

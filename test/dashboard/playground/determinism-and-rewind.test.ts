@@ -1,5 +1,6 @@
 // Tests that the playground is deterministic for a given seed and actions, and that a rewound run equals one that was never rewound.
 
+import '../../slow.js'
 import t from 'tap'
 import { ClusterHistory } from '../../../lib/dashboard/cluster-history/index.js'
 import { Playground, PlaygroundPlayer, playgroundFactory } from '../../../lib/dashboard/playground/index.js'

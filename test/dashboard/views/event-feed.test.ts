@@ -1,5 +1,6 @@
 // Tests the sentences of the dashboard's event feed (the story), using small handwritten histories and a simulated cluster.
 
+import '../../slow.js'
 import t from 'tap'
 import { ClusterHistory } from '../../../lib/dashboard/cluster-history/index.js'
 import { Playground } from '../../../lib/dashboard/playground/index.js'

@@ -1,5 +1,6 @@
 // Tests that the real and the simulated crypto port give the same guarantees.
 
+import '../../slow.js'
 import { createPublicKey, generateKeyPairSync, X509Certificate } from 'node:crypto'
 import t from 'tap'
 import {

@@ -1,3 +1,4 @@
+import '../../slow.js'
 import { ClusterRuntime } from '../../../lib/cluster/index.js'
 import type { DiskProtocol } from '../../../lib/io/disk/index.js'
 import type { DiskCondition, Outcome, Ref } from '../../../lib/runtime/actor/index.js'

@@ -1,6 +1,7 @@
 // Tests HTTP/2 frame by frame, including input that no client library sends and clients with small windows. The numbers
 // in the titles are sections of RFC 9113.
 
+import '../../slow.js'
 import t from 'tap'
 import { flags, frameHeadBytes, frameTypes, settingsFrame, uint32Frame } from '../../../lib/io/http/node/http2/frames.js'
 import { HpackDecoder } from '../../../lib/io/http/node/http2/hpack-decoder.js'

@@ -1,5 +1,6 @@
 // Tests the HTTP port over real sockets: HTTP/1.1, HTTP/2, certificates, limits, fan-out and stalled readers.
 
+import '../../slow.js'
 import { EventEmitter } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:http2'

@@ -1,6 +1,7 @@
 // Tests that an address specified for a pod cannot reach a host program, while one specified by an administrator can.
 // The test starts those programs itself.
 
+import '../../slow.js'
 import * as dgram from 'node:dgram'
 import * as http from 'node:http'
 import { type AddressInfo, Socket } from 'node:net'

@@ -1,5 +1,6 @@
 // Tests apiservers on several machines that share one store, in simulated time and with clocks that differ by hours.
 
+import '../../slow.js'
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { apiserver } from '../../../actors/apiserver.js'

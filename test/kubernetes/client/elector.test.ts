@@ -1,3 +1,4 @@
+import '../../slow.js'
 import t from 'tap'
 import { ApiClient, type ApiRef, LeaderElector, resources } from '../../../lib/kubernetes/client/index.js'
 import type { Lease } from '../../../lib/kubernetes/kinds/index.js'

@@ -1,5 +1,6 @@
 // Tests HorizontalPodAutoscalers in a cluster whose controllers are killed at random.
 
+import '../../slow.js'
 import t from 'tap'
 import { resources } from '../../../lib/kubernetes/client/index.js'
 import type { Deployment, HorizontalPodAutoscaler, Pod } from '../../../lib/kubernetes/kinds/index.js'

@@ -1,5 +1,6 @@
 // Tests the user-visible behavior of Jobs and CronJobs.
 
+import '../../slow.js'
 import t from 'tap'
 import { resources } from '../../../lib/kubernetes/client/index.js'
 import { isJobFinished } from '../../../lib/kubernetes/controllers/job/classify-and-count-pods.js'

@@ -1,5 +1,6 @@
 // Tests that controllers reach the same result when one of their watches lags or when their writes are rejected.
 
+import '../../slow.js'
 import t from 'tap'
 import { type ApiClient, type Resource, resources } from '../../../lib/kubernetes/client/index.js'
 import type { ApiObject } from '../../../lib/kubernetes/object/index.js'

@@ -1,3 +1,4 @@
+import '../../slow.js'
 import t from 'tap'
 import { resources } from '../../../lib/kubernetes/client/index.js'
 import type { CloudInstance } from '../../../lib/kubernetes/controllers/cloud/cloud-node.js'

@@ -1,5 +1,6 @@
 // Tests the user-visible behavior of Deployment rollouts, including the first rollout of a cluster and rollouts that get stuck.
 
+import '../../slow.js'
 import t from 'tap'
 import { resources } from '../../../lib/kubernetes/client/index.js'
 import type { Event, Pod, ReplicaSet } from '../../../lib/kubernetes/kinds/index.js'

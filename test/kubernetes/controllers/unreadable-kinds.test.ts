@@ -1,5 +1,6 @@
 // Tests that when kinds appear, disappear or cannot be read, controllers continue their other work and report what blocks them.
 
+import '../../slow.js'
 import t from 'tap'
 import { type Resource, resources } from '../../../lib/kubernetes/client/index.js'
 import { errorResponse } from '../client/fake-api.js'

@@ -1,5 +1,6 @@
 // Tests kubelets with stand-in containers, which are actors in a separate thread, in the simulator.
 
+import '../../slow.js'
 import t from 'tap'
 import type { Container } from '../../../lib/kubernetes/kinds/index.js'
 import { type Flow, open } from '../../../lib/runtime/actor/index.js'

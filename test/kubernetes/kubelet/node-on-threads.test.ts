@@ -1,5 +1,6 @@
 // Tests a node on real worker threads, with containers that listen on sockets, a shell, a user's module and a kubelet that gets killed.
 
+import '../../slow.js'
 import { writeFileSync } from 'node:fs'
 import { request } from 'node:http'
 import { join } from 'node:path'

@@ -1,5 +1,6 @@
 // Tests that `JsonWriter` produces the same bytes as `writeJson`.
 
+import '../../slow.js'
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'

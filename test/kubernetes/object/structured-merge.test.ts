@@ -1,5 +1,6 @@
 // Tests server-side apply with several managers, using tables and properties that must hold for any sequence of applies.
 
+import '../../slow.js'
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'

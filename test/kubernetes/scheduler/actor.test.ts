@@ -1,3 +1,4 @@
+import '../../slow.js'
 import t from 'tap'
 import { scheduler } from '../../../actors/scheduler.js'
 import type { ApiObject } from '../../../lib/kubernetes/object/index.js'

@@ -1,5 +1,6 @@
 // Tests that caching plugin results for equivalent pods changes no filter result and no score.
 
+import '../../slow.js'
 import t from 'tap'
 import type { Taint } from '../../../lib/kubernetes/kinds/index.js'
 import { Batches } from '../../../lib/kubernetes/scheduler/equivalent-pod-batches.js'

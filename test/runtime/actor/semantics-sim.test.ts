@@ -1,3 +1,4 @@
+import '../../slow.js'
 import { Packr, Unpackr } from 'msgpackr'
 import { machineOf, type Outcome } from '../../../lib/runtime/actor/index.js'
 import { injectChange, setLinkConditions, World } from '../../../lib/runtime/sim/index.js'

@@ -1,3 +1,4 @@
+import '../../slow.js'
 import { HostHarness } from '../threads/harness-for-actor-semantics.js'
 import { runSemanticsSuite } from './semantics.js'
 

@@ -1,6 +1,7 @@
 // Compares the codec with protobufjs, which reads the same proto files. Random messages of etcd's API must round-trip
 // through both, and malformed input must be rejected.
 
+import '../../slow.js'
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'

@@ -3,6 +3,7 @@
 //
 // `npm run test:long` (`KABUKI_LONG`) covers more seeds and workloads.
 
+import '../../slow.js'
 import t from 'tap'
 import { load } from '../../../actors/catalog.js'
 import { runSeedRequest, type WorkloadName, workloads } from '../../../lib/sim-command/workloads/index.js'

@@ -1,3 +1,4 @@
+import '../../slow.js'
 import t from 'tap'
 import { storePorts } from '../../../lib/io/simulated/index.js'
 import { ask, type Flow, type Ref, sleep } from '../../../lib/runtime/actor/index.js'

@@ -1,3 +1,4 @@
+import '../../slow.js'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { type AddressInfo, connect, createServer } from 'node:net'

@@ -2,6 +2,7 @@
 //
 // `npm run test:long` (`KABUKI_LONG`) runs about 96 seeds, plus the seeds that have found bugs before.
 
+import '../../slow.js'
 import { readFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
 import { coverageTables } from '../../../bin/commands/sim/summary.js'

@@ -1,5 +1,6 @@
 // Tests that a bug planted in the store is found, and that its seed shrinks to a shorter run with fewer faults and clients.
 
+import '../../slow.js'
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { apiGuarantees, checkHistory, decodeHistory } from '../../../lib/checkers/index.js'

@@ -1,5 +1,6 @@
 // Tests store members with full disks: which requests they reject, which member leads, and when they accept writes again.
 
+import '../../slow.js'
 import t from 'tap'
 import { store } from '../../../actors/store.js'
 import { storePorts } from '../../../lib/io/simulated/index.js'

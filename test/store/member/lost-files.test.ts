@@ -1,6 +1,7 @@
 // Simulates store members whose files are missing, truncated or emptied. If a minority is affected, it recovers from
 // the other members. If a majority is affected, the store never serves requests without its data.
 
+import '../../slow.js'
 import t from 'tap'
 import { store } from '../../../actors/store.js'
 import { storePorts } from '../../../lib/io/simulated/index.js'

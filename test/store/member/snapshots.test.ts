@@ -1,5 +1,6 @@
 // Tests the snapshot file format and the transfer of a snapshot to a follower.
 
+import '../../slow.js'
 import t from 'tap'
 import { crc32c } from '../../../lib/runtime/std/index.js'
 import {

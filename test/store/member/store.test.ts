@@ -1,3 +1,4 @@
+import '../../slow.js'
 import t from 'tap'
 import { isSnapshotDue, Snapshotter, snapshotLimitsDefault } from '../../../lib/store/member/snapshots/snapshotter.js'
 import { Mvcc } from '../../../lib/store/mvcc/index.js'

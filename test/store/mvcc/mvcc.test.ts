@@ -1,3 +1,4 @@
+import '../../slow.js'
 import { deepStrictEqual } from 'node:assert'
 import t from 'tap'
 import { StoreModel as CheckerModel } from '../../../lib/checkers/index.js'

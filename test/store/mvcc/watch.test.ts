@@ -1,3 +1,4 @@
+import '../../slow.js'
 import { deepStrictEqual } from 'node:assert'
 import t from 'tap'
 import { seededRandom } from '../../../lib/runtime/std/index.js'

@@ -1,5 +1,6 @@
 // Tests how the etcd client handles a real etcd that is restored from a backup, grants access to only one prefix, or has no leader.
 
+import '../../slow.js'
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import * as path from 'node:path'

@@ -1,6 +1,7 @@
 // Tests the `etcd-storage` actor against a real three-member etcd. It covers the conformance suite, two clusters on one
 // etcd, coordinated compaction, and members that die or hang.
 
+import '../../slow.js'
 import t from 'tap'
 import { skipUnlessLong } from '../../long.js'
 import { storageConformance } from './conformance.js'

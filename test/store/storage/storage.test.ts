@@ -1,6 +1,7 @@
 // Runs the conformance suite against our own store in three ways: on threads through its first member, in the simulator
 // through its second member, and through its etcd gateways with the `etcd-storage` actor.
 
+import '../../slow.js'
 import { load } from '../../../actors/catalog.js'
 import type { EtcdArgs } from '../../../actors/etcd.js'
 import { isLong } from '../../long.js'

@@ -1,5 +1,6 @@
 // Tests that recovery detects corruption of the write-ahead log, and does not mistake a torn write for corruption.
 
+import '../../slow.js'
 import t from 'tap'
 import { crc32c, integerBelow, seededRandom } from '../../../lib/runtime/std/index.js'
 import { sectorBytes, type WalBatch, type WalEntry, type WalSegment, WalWriter } from '../../../lib/store/wal/index.js'

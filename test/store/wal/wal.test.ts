@@ -1,5 +1,6 @@
 // Tests that the write-ahead log recovers what was saved, also after old segments are removed.
 
+import '../../slow.js'
 import t from 'tap'
 import { emptyTail, removableSegments, type WalEntry, WalWriter } from '../../../lib/store/wal/index.js'
 import { BatchGenerator, FakeDisk, identity, matchesState, recover, writeRandomLog } from './random-logs.js'

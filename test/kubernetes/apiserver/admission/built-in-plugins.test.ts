@@ -1,5 +1,6 @@
 // Tests the built-in admission plugins that depend on other objects or on the user, such as limit ranges, classes and owner references.
 
+import '../../../slow.js'
 import t from 'tap'
 import { controller } from '../../../../actors/controller.js'
 import { AdmissionChain } from '../../../../lib/kubernetes/apiserver/admission/chain.js'

@@ -1,6 +1,7 @@
 // Tests the lifecycle of a CustomResourceDefinition: creating it, reading and writing its objects with every verb, and
 // deleting it along with its objects.
 
+import '../../../slow.js'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { KubeConfig, Watch } from '@kubernetes/client-node'

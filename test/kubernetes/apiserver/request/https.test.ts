@@ -1,6 +1,7 @@
 // Tests the API over HTTPS, as real clients use it: client certificates, content negotiation, warnings, streaming
 // watches and the real kubectl.
 
+import '../../../slow.js'
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'

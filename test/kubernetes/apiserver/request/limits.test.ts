@@ -4,6 +4,7 @@
 //
 // No assertion measures time. Without the limits, each hostile body would take minutes or gigabytes.
 
+import '../../../slow.js'
 import { readFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import t from 'tap'

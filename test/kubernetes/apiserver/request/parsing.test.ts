@@ -1,5 +1,6 @@
 // Unit tests for the stages of request handling: paths, content negotiation, continue tokens, stored entries, protobuf and identities.
 
+import '../../../slow.js'
 import fc from 'fast-check'
 import t from 'tap'
 import { addressAt, parseCidr } from '../../../../lib/kubernetes/apiserver/admission/services/cidr.js'

@@ -1,6 +1,7 @@
 // Tests that every kind survives a round trip through protobuf, and that the bytes match those that Go writes. A
 // failure reports its seed. Set `KABUKI_PROTOBUF_SEED` to start from that seed.
 
+import '../../../slow.js'
 import { readFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import t from 'tap'

@@ -1,5 +1,6 @@
 // Tests how much memory the watch cache uses for large objects.
 
+import '../../../slow.js'
 import { randomBytes } from 'node:crypto'
 import t from 'tap'
 import { Catalogue } from '../../../../lib/kubernetes/apiserver/resources/catalogue.js'

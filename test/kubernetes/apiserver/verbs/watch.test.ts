@@ -1,6 +1,7 @@
 // Tests the initial events, history, bookmarks and selectors of watches. No event may be lost or duplicated when store
 // members or API servers die.
 
+import '../../../slow.js'
 import fc from 'fast-check'
 import t from 'tap'
 import { TestCluster, type TestWatch } from '../fixture-cluster.js'
