@@ -35,7 +35,7 @@ t.test('each file runs in exactly one process', async t => {
 t.test('a folder or an import makes a file slow', async t => {
   t.ok(isSlow('e2e/command.test.js'))
   t.ok(isSlow('runner/main.test.js'))
-  t.notOk(isSlow('journey.test.js'))
+  t.notOk(isSlow('journeys/lose-a-leader-and-a-node.test.js'))
 })
 
 t.test('every folder of lib has quick tests', async t => {

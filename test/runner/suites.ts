@@ -16,10 +16,11 @@ interface Row {
 
 /** A file belongs to the first row that matches it. The processes start in this order, so the longest come first. */
 const rows: readonly Row[] = [
+  { folders: /^journeys\//, isIsolated: true },
   { folders: /^kubernetes\/apiserver\// },
-  { folders: /^(runtime\/sim|sim-command|simulation|faults)\//, isSingleThreaded: true },
+  { folders: /^(runtime\/sim|sim-command|simulation|faults|failures)\//, isSingleThreaded: true },
   { folders: /^(checkers|chaos|explore)\//, isSingleThreaded: true },
-  { folders: /^(e2e\/|mutation\/|containers\/contract\/|kubernetes\/kubelet\/.*-on-threads|journey\.)/, isIsolated: true },
+  { folders: /^(e2e\/|mutation\/|containers\/contract\/|kubernetes\/kubelet\/.*-on-threads)/, isIsolated: true },
   { folders: /^kubernetes\//, isSingleThreaded: true },
   { folders: /^runtime\// },
   { folders: /^containers\// },

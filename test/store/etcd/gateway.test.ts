@@ -1,5 +1,6 @@
 // Tests the etcd gateway in isolation: its requests, responses and errors.
 
+import { createHash } from 'node:crypto'
 import t from 'tap'
 import { grpcCodes } from '../../../lib/io/grpc/index.js'
 import { failIndefinitely, type Rejection, reject } from '../../../lib/runtime/actor/index.js'
@@ -263,4 +264,18 @@ t.test('a caller is identified by its token, or else by its certificate on a dir
     t.strictSame(fixture.storeRequests.at(-1), ['range', { key: 'a', caller }], JSON.stringify([metadata, client]))
   }
   fixture.host.close()
+})
+
+t.test('a snapshot is streamed in blobs, and then its SHA-256', async t => {
+  const file = Buffer.alloc(300_000, 'abc')
+  const fixture = await new GatewayFixture({
+    freshSnapshot: () => ({ index: 4 }),
+    snapshotPart: () => ({ index: 4, bytes: file, fileBytes: file.length })
+  }).ready()
+  t.teardown(() => fixture.host.close())
+  const id = fixture.call('Maintenance/Snapshot', {})
+  await fixture.until('the stream ends', () => fixture.ended.has(id))
+  const blobs = fixture.messagesOf(id).map(({ blob }) => Buffer.from(blob))
+  t.equal(blobs.length, 3)
+  t.ok(Buffer.concat(blobs).equals(Buffer.concat([file, createHash('sha256').update(file).digest()])))
 })

@@ -7,11 +7,11 @@ import { gunzipSync } from 'node:zlib'
 import t from 'tap'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
 import { Client } from '../../lib/testing/client.js'
+import { command, until } from '../e2e/cli-cluster-harness.js'
 import { assertMode, listRecursively } from '../host.js'
 import { skipUnlessLong } from '../long.js'
 import { inputFiles, inputs } from '../manifests/inputs.js'
 import { toolsPath } from '../manifests/tools.js'
-import { command, until } from './cli-cluster-harness.js'
 
 const kabuki = (cwd, args, { PATH = toolsPath() + delimiter + process.env.PATH, input = '' } = {}) =>
   spawnSync(process.execPath, [command, ...args], { cwd, input, encoding: 'utf8', env: { ...process.env, PATH }, timeout: 400_000 })

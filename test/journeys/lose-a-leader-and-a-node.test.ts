@@ -2,7 +2,7 @@
 
 import { get } from 'node:http'
 import t from 'tap'
-import { TestCluster, until } from './e2e/cli-cluster-harness.js'
+import { TestCluster, until } from '../e2e/cli-cluster-harness.js'
 
 const isReady = (object): boolean => object.status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True')
 
