@@ -56,6 +56,11 @@ export interface InformerOptions<T extends ApiObject> {
    * there is no resync.
    */
   readonly resyncMs?: number
+  /**
+   * Makes the first list accept any state of the API server's cache, as client-go's does without streaming lists. That
+   * state can be older than what an earlier incarnation saw.
+   */
+  readonly startsFromCache?: boolean
 }
 
 /** Describes why an informer cannot list or watch its collection. */
@@ -171,7 +176,7 @@ export class Informer<T extends ApiObject> {
 
   // Listing -----------------------------------------------------------------------------------------
 
-  // Lists at the latest revision, because a server's cache could be older than what this informer has already seen.
+  // A later list is at the latest revision, because a server's cache could be older than what this informer has already seen.
   *#list(): Flow<boolean> {
     const { resource, namespace, labelSelector, fieldSelector } = this.#options
     const heads = metadataModeOf(this.#options)
@@ -179,6 +184,7 @@ export class Informer<T extends ApiObject> {
     const deduplicator = new ObjectDeduplicator()
     let continueToken: string | undefined
     let limit: number | undefined = pageSize
+    const resourceVersion = this.#options.startsFromCache === true && !this.#listed ? '0' : undefined
     const startedMs = this.#ctx.nowMs
     this.counters.lists++
     for (;;) {
@@ -186,6 +192,7 @@ export class Informer<T extends ApiObject> {
         namespace,
         labelSelector,
         fieldSelector,
+        resourceVersion,
         limit,
         continue: continueToken,
         timeoutMs: listTimeoutMs,

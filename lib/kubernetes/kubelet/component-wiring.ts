@@ -106,7 +106,7 @@ export function assembleKubelet(
     { ctx, http: ctx.port(httpPort), workers, runtimes, facts, usage: measureUsage, csiDrivers: plugins?.csiDrivers },
     new KubeletAuth(ctx, client, node)
   )
-  const syncLoop = new SyncLoop({ ctx, client, node, workers, runtimes, runtimeMonitor, evictor, plugins })
+  const syncLoop = new SyncLoop({ ctx, client, node, gates: gatesOf(options.gates), workers, runtimes, runtimeMonitor, evictor, plugins })
   const agent = new NodeAgent(ctx, client, recorder, {
     facts,
     pressure,

@@ -4,4 +4,12 @@
 export { classOfResource, extendedClaimAnnotation, extendedOwnerOf, extendedUsageOf, isExtendedLimit } from './extended-resources.js'
 export { computeQosClass, storedQosClass } from './pod-qos.js'
 export { podLimits, podRequests, podTotals } from './pod-resources.js'
-export { describeMissingResources, isCountedOnly, kindForQuotaResource, matchesQuotaScopes, type Usage, usageOf } from './quota-usage.js'
+export {
+  describeMissingResources,
+  isCountedOnly,
+  isStuckTerminating,
+  kindForQuotaResource,
+  matchesQuotaScopes,
+  type Usage,
+  usageAt
+} from './quota-usage.js'

@@ -1,6 +1,6 @@
 // Computes how much of a ResourceQuota an object uses, and whether the quota's scopes match the object (pkg/quota/v1/evaluator/core).
 
-import { type ApiObject, addQuantities, compareQuantities, fromUnits, parseQuantity, type Quantity } from '../object/index.js'
+import { type ApiObject, addQuantities, compareQuantities, fromUnits, parseQuantity, parseTime, type Quantity } from '../object/index.js'
 import type {
   ClaimLike,
   DeviceClaimLike,
@@ -58,6 +58,20 @@ export function usageOf(kind: GroupResource, object: ApiObject, countsClasses = 
   else if (plural === 'services') addService(usage, object as ServiceLike)
   else if (plural === 'persistentvolumeclaims') addClaim(usage, object as ClaimLike)
   return usage
+}
+
+/** Returns whether a pod is still terminating one more grace period after its deletion was due, as on a lost node. */
+export function isStuckTerminating({ metadata }: ApiObject, nowMs: number): boolean {
+  const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = metadata
+  // Every pod has no grace period just before it is removed.
+  if (deletionTimestamp === undefined || deletionGracePeriodSeconds === 0) return false
+  return nowMs > (parseTime(deletionTimestamp) ?? nowMs) + deletionGracePeriodSeconds * 1000
+}
+
+/** Like `usageOf`, but a pod that is stuck terminating counts only toward `count/pods`, so that it can be replaced. */
+export function usageAt(nowMs: number, kind: GroupResource, object: ApiObject, countsClasses: boolean): Usage {
+  const isPod = kind.group === '' && kind.plural === 'pods'
+  return isPod && isStuckTerminating(object, nowMs) ? new Map([['count/pods', one]]) : usageOf(kind, object, countsClasses)
 }
 
 function addPod(usage: Map<string, Quantity>, { spec, status }: PodLike, countsClasses: boolean): void {

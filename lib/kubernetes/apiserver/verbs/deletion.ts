@@ -86,9 +86,11 @@ function* removeOne(
       yield* registry.admission.admitAndValidate({ operation: 'DELETE', call, object: undefined, old, dryRun, options })
   }
   let removable: ApiObject | undefined
+  let unmarked: ApiObject | undefined
   const marked = yield* guaranteedUpdate(registry, call, isDryRun(deleteOptions), function* (found) {
     yield* admit(found, deleteOptions)
     const decision = decideDeletion(call.resource, deleteOptions, found.object, found.revision, registry.ctx.clusterMs)
+    unmarked = found.object
     removable = decision.kind === 'store' && isReadyForRemoval(decision.object) ? decision.object : undefined
     return decision.kind === 'remove' ? yield* decideRemoval(registry, call, decision.responseObject, found) : decision
   })
@@ -104,7 +106,9 @@ function* removeOne(
       preconditions: { ...deleteOptions.preconditions, resourceVersion: `${found.revision}` }
     }
     yield* admit(found, { ...deleteOptions, ...updatedPreconditions, gracePeriodSeconds: 0 })
-    return yield* decideRemoval(registry, call, found.object, found)
+    // A quota releases nothing for a pod that was stuck terminating, which only the metadata from before the mark shows.
+    const old = { ...found.object, metadata: (unmarked ?? found.object).metadata }
+    return yield* decideRemoval(registry, call, found.object, { ...found, object: old })
   }
   const finished = yield* guaranteedUpdate(registry, call, false, finish, marked.entry)
   return finished?.removed === true ? finished : removedResult

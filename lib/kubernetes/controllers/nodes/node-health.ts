@@ -2,7 +2,8 @@
 // lifecycle controller.
 //
 // A node is alive while it renews its Lease or reports its status. A heartbeat is timed on the cluster's clock when
-// this controller observes it, so the node's own clock does not matter.
+// this controller observes it, so a node's clock may be wrong. But a renewal counts only if its time is later than the
+// last one, so a node whose clock steps back appears silent.
 
 import type { Node, Taint } from '../../kinds/index.js'
 import { type Condition, findCondition, formatTime } from '../../object/index.js'
@@ -13,19 +14,21 @@ export const unschedulableTaint = 'node.kubernetes.io/unschedulable'
 
 /** The last heartbeat that was observed from a node. */
 export interface Heartbeat {
-  /** Combines the Lease's `renewTime` with the heartbeat time of the Ready condition. Any change counts as a new heartbeat. */
-  readonly fingerprint: string
+  /** Identifies the Ready condition that the node last reported. It is empty while the condition is Unknown. */
+  readonly reported: string
+  /** A renewal of the Lease must be later than this. The API server formats these times so that they sort as text. */
+  readonly renewTime: string
   readonly seenMs: number // The time of the observation, on the cluster's clock.
 }
 
-export function observeHeartbeat(old: Heartbeat | undefined, node: Node, renewTime: string | undefined, nowMs: number): Heartbeat {
+export function observeHeartbeat(old: Heartbeat | undefined, node: Node, renewTime: string, nowMs: number): Heartbeat {
   const ready = findCondition(node.status?.conditions, 'Ready')
   // The status Unknown is written by this controller, not by the node, so it must not count as a heartbeat.
   const reported = ready?.status === 'Unknown' ? '' : `${ready?.lastHeartbeatTime ?? ''}/${ready?.status ?? ''}`
-  const fingerprint = `${renewTime ?? ''} ${reported}`
-  if (old === undefined) return { fingerprint, seenMs: nowMs }
-  if (old.fingerprint === fingerprint || (reported === '' && old.fingerprint.startsWith(`${renewTime ?? ''} `))) return old
-  return { fingerprint, seenMs: nowMs }
+  if (old === undefined || renewTime > old.renewTime) return { reported, renewTime, seenMs: nowMs }
+  if (reported === old.reported) return old
+  // A change of the status also accepts the Lease's current time, so the node recovers from a clock that stepped back.
+  return { reported, renewTime, seenMs: reported === '' ? old.seenMs : nowMs }
 }
 
 /** The conditions that a kubelet reports. They become Unknown when the node is unreachable. */
@@ -105,8 +108,10 @@ export function computeZoneState(ready: number, notReady: number, unhealthyFract
   return 'Normal'
 }
 
-export const zoneOf = (node: Node): string => {
-  const { 'topology.kubernetes.io/region': region = '', 'topology.kubernetes.io/zone': zone = '' } = node.metadata.labels ?? {}
+/** As upstream, a deprecated label takes precedence. */
+export function zoneOf({ metadata: { labels = {} } }: Node): string {
+  const region = labels['failure-domain.beta.kubernetes.io/region'] ?? labels['topology.kubernetes.io/region'] ?? ''
+  const zone = labels['failure-domain.beta.kubernetes.io/zone'] ?? labels['topology.kubernetes.io/zone'] ?? ''
   return region === '' && zone === '' ? '' : `${region}:\u0000:${zone}`
 }
 

@@ -8,7 +8,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, resources } from '../../client/index.js'
 import type { Node, Pod } from '../../kinds/index.js'
-import { findCondition, formatTime, isBeingDeleted, parseTime, semanticEqual } from '../../object/index.js'
+import { findCondition, formatTime, parseTime, semanticEqual } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { isPodReady, isPodTerminal } from '../pods/pod-status-predicates.js'
 import {
@@ -72,7 +72,7 @@ class NodeLifecycleController {
       update: (_, { metadata }) => this.#queue.add(metadata.name ?? ''),
       delete: ({ metadata }) => this.#forgetNode(metadata.name ?? '')
     })
-    // A pod may be bound to a node that is already unready. Unlike upstream, other pod updates are ignored. If the
+    // A pod may be bound to a node that is already unready. As upstream, other pod updates are ignored. If the
     // kubelet is in fact alive, it and this controller would otherwise overwrite the Ready condition in an endless
     // loop.
     this.#pods.addHandler({
@@ -97,11 +97,11 @@ class NodeLifecycleController {
       const clockJumpMs = ctx.clusterMs - lastMs - 2 * options.nodeMonitorPeriodMs
       // If the clock was set back, reset the heartbeat times. A heartbeat in the future would keep its node from timing out.
       if (ctx.clusterMs < lastMs)
-        for (const [name, { fingerprint }] of this.#heartbeats) this.#heartbeats.set(name, { fingerprint, seenMs: ctx.clusterMs })
+        for (const [name, heartbeat] of this.#heartbeats) this.#heartbeats.set(name, { ...heartbeat, renewTime: '', seenMs: ctx.clusterMs })
       lastMs = ctx.clusterMs
       if (clockJumpMs > 0)
-        for (const [name, { fingerprint, seenMs }] of this.#heartbeats)
-          this.#heartbeats.set(name, { fingerprint, seenMs: seenMs + clockJumpMs })
+        for (const [name, heartbeat] of this.#heartbeats)
+          this.#heartbeats.set(name, { ...heartbeat, seenMs: heartbeat.seenMs + clockJumpMs })
       if (!this.#scope.synced) continue
       this.#isCheckingHealth = true
       this.#recordRegistrationEvents()
@@ -171,7 +171,7 @@ class NodeLifecycleController {
     const { ctx, options } = this.#scope
     const name = node.metadata.name ?? ''
     const nowMs = ctx.clusterMs
-    const renewTime = this.#leases.store.get(`${leaseNamespace}/${name}`)?.spec?.renewTime
+    const renewTime = this.#leases.store.get(`${leaseNamespace}/${name}`)?.spec?.renewTime ?? ''
     const lastHeartbeat = observeHeartbeat(this.#heartbeats.get(name), node, renewTime, nowMs)
     this.#heartbeats.set(name, lastHeartbeat)
     const hasReported = findCondition(node.status?.conditions, 'Ready') !== undefined
@@ -270,7 +270,7 @@ class NodeLifecycleController {
     const { client, ctx } = this.#scope
     let succeeded = true
     for (const pod of this.#pods.store.byIndex('node', name)) {
-      if (!isPodReady(pod) || isPodTerminal(pod) || isBeingDeleted(pod)) continue
+      if (!isPodReady(pod) || isPodTerminal(pod)) continue
       const condition = { type: 'Ready', status: 'False', lastTransitionTime: formatTime(ctx.clusterMs) }
       const patch = { metadata: { uid: pod.metadata.uid }, status: { conditions: [condition] } }
       const result = yield* client.patch(resources.pods, pod.metadata, patch, { type: 'strategic', subresource: 'status' })

@@ -6,10 +6,10 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { getOwn, setOwn } from '../../../runtime/std/index.js'
-import { forEachPage, groupResource, type Resource, resources } from '../../client/index.js'
-import type { ResourceQuota } from '../../kinds/index.js'
+import { forEachPage, groupResource, type Lister, type Resource, resources } from '../../client/index.js'
+import type { Pod, ResourceQuota } from '../../kinds/index.js'
 import { type ApiObject, addQuantities, canonicalQuantity, formatQuantity, quantity } from '../../object/index.js'
-import { isCountedOnly, kindForQuotaResource, matchesQuotaScopes, type Usage, usageOf } from '../../usage/index.js'
+import { isCountedOnly, isStuckTerminating, kindForQuotaResource, matchesQuotaScopes, type Usage, usageAt } from '../../usage/index.js'
 import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
 import { discover, isGroupIncomplete } from '../discovery.js'
 import { ExtendedResourceClaims } from './extended-resource-claims.js'
@@ -56,6 +56,26 @@ class ResourceQuotaController {
         if (old === quota || !sameAmounts(quota.spec.hard, quota.status?.hard)) enqueue(quota)
       }
     })
+    this.#recountAfterStuckPods(quotas.store, enqueue)
+  }
+
+  /** Admission cannot release a pod that is stuck terminating, because it does not know whether a recount already has. */
+  #recountAfterStuckPods(quotas: Lister<ResourceQuota>, enqueue: (quota: ResourceQuota) => void): void {
+    const recount = ({ metadata }: Pod): void => {
+      for (const quota of quotas.values()) if (quota.metadata.namespace === metadata.namespace) enqueue(quota)
+    }
+    const isStuck = (pod: Pod): boolean => isStuckTerminating(pod, this.#scope.ctx.clusterMs)
+    /** The UIDs of stuck pods whose grace period has since been cut to zero, so that they no longer look stuck. */
+    const forced = new Set<string | undefined>()
+    const onPodUpdated = (old: Pod, pod: Pod): void => {
+      if (!isStuck(old)) return
+      if (!isStuck(pod)) forced.add(pod.metadata.uid)
+      if (!isStuck(pod) || old.status?.phase !== pod.status?.phase) recount(pod)
+    }
+    const onPodDeleted = (pod: Pod): void => {
+      if (forced.delete(pod.metadata.uid) || isStuck(pod)) recount(pod)
+    }
+    this.#scope.optionalInformer({ resource: resources.pods }).addHandler({ update: onPodUpdated, delete: onPodDeleted })
   }
 
   /**
@@ -112,11 +132,12 @@ class ResourceQuotaController {
         if (amount !== undefined) setOwn(used, name, formatQuantity(addQuantities(quantity(getOwn(used, name) ?? '0'), amount)))
       }
     }
+    const countsClasses = this.#scope.gates.has('DRAImplicitResourceQuota')
     const countsClaims = kind.plural === 'pods' && this.#claims.areLimitedBy(quota)
     const pods = new Map<string | undefined, ApiObject>()
     const countObjects = (objects: readonly ApiObject[]): void => {
       for (const object of objects) {
-        if (matchesQuotaScopes(quota, kind, object)) addUsage(usageOf(kind, object, this.#scope.gates.has('DRAImplicitResourceQuota')))
+        if (matchesQuotaScopes(quota, kind, object)) addUsage(usageAt(this.#scope.ctx.clusterMs, kind, object, countsClasses))
         if (countsClaims) pods.set(object.metadata.name, object)
       }
     }

@@ -3,12 +3,12 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type EventRecorder, indexers, resources } from '../../client/index.js'
-import type { PersistentVolume, Pod, VolumeAttachment } from '../../kinds/index.js'
+import type { Node, PersistentVolume, Pod, VolumeAttachment } from '../../kinds/index.js'
 import { deepEqual, objectKey } from '../../object/index.js'
 import { claimNamesOf, requiresAttach, uniqueVolumeName } from '../../volumes/index.js'
 import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
 import { isPodTerminal } from '../pods/pod-status-predicates.js'
-import { planAttachments } from './attach-plan.js'
+import { detachFactsOf, planAttachments } from './attach-plan.js'
 
 export const volumeAttacher: ControllerDefinition = {
   name: 'attachdetach-controller',
@@ -29,6 +29,8 @@ class VolumeAttacher {
   readonly #queue
   readonly #nodeQueue
   readonly #lastWarnings = new Map<string, string>() // The last warning that was recorded for each pod and volume.
+  /** For each volume, since when its attachments are not needed. As upstream, the wait starts again when the controller does. */
+  readonly #unneededSinceMs = new Map<string, ReadonlyMap<string, number>>()
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
@@ -69,12 +71,13 @@ class VolumeAttacher {
       enqueueForAttachment(object)
     }
     this.#attachments.addHandler({ add: enqueueForAttachment, update: onAttachmentUpdated, delete: enqueueForAttachment })
-    this.#nodes.addHandler({
-      update: (old, { metadata, status }) => {
-        if (deepEqual(old.status?.volumesInUse, status?.volumesInUse)) return
-        for (const object of this.#attachments.store.byIndex('node', metadata.name ?? '')) enqueueForAttachment(object)
-      }
-    })
+    const enqueueForNode = ({ metadata }: Node): void => {
+      for (const object of this.#attachments.store.byIndex('node', metadata.name ?? '')) enqueueForAttachment(object)
+    }
+    const onNodeUpdated = (old: Node, node: Node): void => {
+      if (!deepEqual(detachFactsOf(old), detachFactsOf(node))) enqueueForNode(node)
+    }
+    this.#nodes.addHandler({ update: onNodeUpdated, delete: enqueueForNode })
   }
 
   #podsUsing(volume: PersistentVolume): readonly Pod[] {
@@ -86,6 +89,8 @@ class VolumeAttacher {
   }
 
   *#syncVolume(name: string): Flow<ReconcileResult> {
+    const unneededSinceMs = this.#unneededSinceMs.get(name) ?? new Map<string, number>()
+    this.#unneededSinceMs.delete(name)
     const volume = this.#volumes.store.get(name)
     const attachments = this.#attachments.store.byIndex('volume', name).filter(({ metadata }) => isManagedAttachment(metadata.name ?? ''))
     if (volume === undefined) return attachments.length === 0 ? 'done' : yield* this.#detach(attachments)
@@ -94,7 +99,9 @@ class VolumeAttacher {
     const node = (nodeName: string) => this.#nodes.store.get(nodeName)
     const pods = requiresAttach(driver) ? this.#podsUsing(volume) : []
     const nowMs = this.#scope.ctx.clusterMs
-    const { attach, detach, blockedPods, recheckAtMs } = planAttachments({ volume, pods, attachments, node, nowMs })
+    const plan = planAttachments({ volume, pods, attachments, node, unneededSinceMs, nowMs })
+    const { attach, detach, blockedPods, recheckAtMs } = plan
+    if (plan.unneededSinceMs.size > 0) this.#unneededSinceMs.set(name, plan.unneededSinceMs)
     for (const { pod, message } of blockedPods) this.#warn(pod, name, message)
     if (recheckAtMs !== undefined) this.#queue.addAfter(name, recheckAtMs - nowMs, 'cluster')
     for (const { name: attachment, node: nodeName } of attach) {

@@ -2,7 +2,7 @@
 // upstream's attach/detach reconciler.
 
 import type { Node, PersistentVolume, Pod, VolumeAttachment } from '../../kinds/index.js'
-import { findCondition, parseTime } from '../../object/index.js'
+import { findCondition } from '../../object/index.js'
 import { attachmentName, uniqueVolumeName } from '../../volumes/index.js'
 
 export interface AttachPlanInput {
@@ -12,6 +12,8 @@ export interface AttachPlanInput {
   /** All VolumeAttachments of the volume. */
   readonly attachments: readonly VolumeAttachment[]
   readonly node: (name: string) => Node | undefined
+  /** Since when no pod has needed an attachment, by its name. It is the `unneededSinceMs` of the previous plan. */
+  readonly unneededSinceMs: ReadonlyMap<string, number>
   readonly nowMs: number
 }
 
@@ -22,29 +24,45 @@ export interface AttachPlan {
   readonly blockedPods: readonly { readonly pod: Pod; readonly message: string }[]
   /** When to plan again, if a detach is waiting for an unready node to time out. */
   readonly recheckAtMs: number | undefined
+  readonly unneededSinceMs: ReadonlyMap<string, number>
 }
 
-/** As in upstream, a volume that no pod needs on an unready node is forcibly detached after this long. */
+/** As upstream, a volume is forcibly detached from an unready node once no pod has needed it there for this long. */
 const forceDetachAfterMs = 360_000
 const outOfServiceTaint = 'node.kubernetes.io/out-of-service'
 
-export function planAttachments({ volume, pods, attachments, node, nowMs }: AttachPlanInput): AttachPlan {
-  const desiredNodes = new Set(pods.map(({ spec }) => spec.nodeName ?? ''))
+export const planAttachments = (input: AttachPlanInput): AttachPlan => ({ ...planDetach(input), ...planAttach(input) })
+
+const desiredNodesOf = (pods: readonly Pod[]): ReadonlySet<string> => new Set(pods.map(({ spec }) => spec.nodeName ?? ''))
+
+function planDetach(input: AttachPlanInput): Pick<AttachPlan, 'detach' | 'recheckAtMs' | 'unneededSinceMs'> {
+  const { volume, pods, attachments, node, nowMs } = input
+  const desiredNodes = desiredNodesOf(pods)
   const detach: VolumeAttachment[] = []
+  const unneededSinceMs = new Map<string, number>()
   let recheckAtMs: number | undefined
   for (const attachment of attachments) {
-    const attachedNode = node(attachment.spec.nodeName ?? '')
-    if (desiredNodes.has(attachment.spec.nodeName ?? '') || attachment.metadata.deletionTimestamp !== undefined) continue
-    const detachAtMs = attachedNode === undefined ? 0 : earliestDetachMs(volume, attachedNode)
+    const { name = '', deletionTimestamp } = attachment.metadata
+    const { nodeName = '' } = attachment.spec
+    if (desiredNodes.has(nodeName) || deletionTimestamp !== undefined) continue
+    const sinceMs = input.unneededSinceMs.get(name) ?? nowMs
+    unneededSinceMs.set(name, sinceMs)
+    const attachedNode = node(nodeName)
+    const detachAtMs = attachedNode === undefined ? 0 : earliestDetachMs(volume, attachedNode, sinceMs)
     if (detachAtMs <= nowMs) detach.push(attachment)
     else if (detachAtMs !== Number.POSITIVE_INFINITY) recheckAtMs = Math.min(recheckAtMs ?? detachAtMs, detachAtMs)
   }
+  return { detach, recheckAtMs, unneededSinceMs }
+}
+
+function planAttach({ volume, pods, attachments, node }: AttachPlanInput): Pick<AttachPlan, 'attach' | 'blockedPods'> {
+  const desiredNodes = desiredNodesOf(pods)
   const attachedNodes = new Set(attachments.map(({ spec }) => spec.nodeName ?? ''))
   const missing = [...desiredNodes].filter(name => !attachedNodes.has(name) && node(name) !== undefined)
-  if (allowsMultiAttach(volume)) return { attach: missing.map(name => attachmentFor(volume, name)), detach, blockedPods: [], recheckAtMs }
+  if (allowsMultiAttach(volume)) return { attach: missing.map(name => attachmentFor(volume, name)), blockedPods: [] }
   const isUnattached = attachedNodes.size === 0
   const blockedPods = missing.slice(isUnattached ? 1 : 0).flatMap(name => multiAttachErrors(volume, pods, name))
-  return { attach: isUnattached ? missing.slice(0, 1).map(name => attachmentFor(volume, name)) : [], detach, blockedPods, recheckAtMs }
+  return { attach: isUnattached ? missing.slice(0, 1).map(name => attachmentFor(volume, name)) : [], blockedPods }
 }
 
 const attachmentFor = (volume: PersistentVolume, node: string) => ({ name: attachmentName(volume, node), node })
@@ -54,12 +72,18 @@ const allowsMultiAttach = ({ spec: { accessModes = [] } }: PersistentVolume): bo
   accessModes.length === 0 || accessModes.some(mode => mode === 'ReadWriteMany' || mode === 'ReadOnlyMany')
 
 /** Returns the earliest time at which the volume can be detached from a node where no pod needs it. */
-function earliestDetachMs({ spec: { csi } }: PersistentVolume, { spec, status }: Node): number {
-  if (spec?.taints?.some(({ key }) => key === outOfServiceTaint) === true) return 0
-  if (status?.volumesInUse?.includes(uniqueVolumeName(csi?.driver ?? '', csi?.volumeHandle ?? '')) !== true) return 0
-  const ready = findCondition(status.conditions ?? [], 'Ready')
-  return ready?.status === 'True' ? Number.POSITIVE_INFINITY : (parseTime(ready?.lastTransitionTime ?? '') ?? 0) + forceDetachAfterMs
+function earliestDetachMs({ spec: { csi } }: PersistentVolume, node: Node, unneededSinceMs: number): number {
+  const { isOutOfService, isReady, volumesInUse } = detachFactsOf(node)
+  if (isOutOfService || !volumesInUse.includes(uniqueVolumeName(csi?.driver ?? '', csi?.volumeHandle ?? ''))) return 0
+  return isReady ? Number.POSITIVE_INFINITY : unneededSinceMs + forceDetachAfterMs
 }
+
+/** Returns all that a plan reads from a node. When any of it changes, the node's volumes need a new plan. */
+export const detachFactsOf = ({ spec, status }: Node) => ({
+  isOutOfService: spec?.taints?.some(({ key }) => key === outOfServiceTaint) === true,
+  isReady: findCondition(status?.conditions, 'Ready')?.status === 'True',
+  volumesInUse: status?.volumesInUse ?? []
+})
 
 function multiAttachErrors({ metadata }: PersistentVolume, pods: readonly Pod[], node: string): AttachPlan['blockedPods'] {
   const others = pods.filter(({ spec }) => spec.nodeName !== node)

@@ -8,7 +8,8 @@ import {
   evictionsPerSecond,
   markConditionsUnknown,
   observeHeartbeat,
-  planNodeTaints
+  planNodeTaints,
+  zoneOf
 } from '../../../../lib/kubernetes/controllers/nodes/node-health.js'
 import type { Pod, Taint } from '../../../../lib/kubernetes/kinds/index.js'
 import { ago, node, nowMs, pod } from './fixture-objects.js'
@@ -55,8 +56,17 @@ t.test('Lease renewals and status updates from the kubelet count as heartbeats',
   t.equal(observeHeartbeat(first, alive, 'r2', 5).seenMs, 5, 'a renewed Lease is a heartbeat')
   t.equal(observeHeartbeat(first, node({ Ready: 'False' }), 'r1', 6).seenMs, 6, 'a status update is a heartbeat')
   const unknownNode = node({ Ready: 'Unknown' })
-  t.equal(observeHeartbeat(first, unknownNode, 'r1', 7), first, 'a status that the controller wrote is not a heartbeat')
+  t.equal(observeHeartbeat(first, unknownNode, 'r1', 7).seenMs, 0, 'a status that the controller wrote is not a heartbeat')
   t.equal(observeHeartbeat(first, unknownNode, 'r2', 8).seenMs, 8)
+  t.equal(observeHeartbeat(first, alive, 'r0', 9), first, 'a renewal with an earlier time is not a heartbeat')
+  const lost = observeHeartbeat(first, unknownNode, 'r0', 10)
+  t.equal(observeHeartbeat(lost, unknownNode, 'r00', 11).seenMs, 11, 'once the node is Unknown, its earlier times count again')
+})
+
+t.test('the deprecated labels also name a zone', async t => {
+  const zoneWith = (labels: Record<string, string>): string => zoneOf({ ...node({}), metadata: { labels } })
+  t.equal(zoneWith({ 'failure-domain.beta.kubernetes.io/zone': 'a' }), zoneWith({ 'topology.kubernetes.io/zone': 'a' }))
+  t.not(zoneWith({ 'failure-domain.beta.kubernetes.io/region': 'a' }), zoneWith({}))
 })
 
 t.test('the share of unready nodes decides the state and eviction rate of a zone', async t => {

@@ -271,7 +271,7 @@ t.test('the scheduler accepts only nodes on which the volumes of a pod are avail
 
 t.test('a CSI volume is attached to the nodes that need it, and detached when that is safe', async t => {
   const [inUse, taints] = ['kubernetes.io/csi/d^h', [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }]]
-  const silent = { type: 'Ready', status: 'Unknown', lastTransitionTime: '2026-01-01T00:00:00Z' }
+  const silent = { type: 'Ready', status: 'Unknown', lastTransitionTime: '2025-01-01T00:00:00Z' }
   const ready = { type: 'Ready', status: 'True' }
   const of = (name: string, status: Node['status'], spec = {}): Node => ({
     apiVersion: 'v1',
@@ -348,7 +348,8 @@ t.test('a CSI volume is attached to the nodes that need it, and detached when th
     const startMs = Date.parse('2026-01-01T00:00:00Z')
     const nowMs = startMs + minutes * 60_000
     const node = (name: string) => nodes.find(({ metadata }) => metadata.name === name)
-    const plan = planAttachments({ volume: input, pods, attachments, node, nowMs })
+    const { unneededSinceMs } = planAttachments({ volume: input, pods, attachments, node, unneededSinceMs: new Map(), nowMs: startMs })
+    const plan = planAttachments({ volume: input, pods, attachments, node, unneededSinceMs, nowMs })
     const actual = [
       ...plan.attach.map(item => `attach ${item.node}`),
       ...plan.detach.map(({ spec }) => `detach ${spec.nodeName}`),

@@ -2,14 +2,14 @@
 //
 // A quota's usage is updated in the same transaction as the object. Concurrent requests therefore cannot exceed it,
 // even on different apiservers, and a failed request uses no quota. Deleted and finished objects release their usage in
-// the same way. A controller also recalculates the usage.
+// the same way. A controller also recalculates the usage, and only it releases a pod that is stuck terminating.
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import { getOwn, setOwn } from '../../../../runtime/std/index.js'
 import { deviceClassKind, podKind, type ResourceQuota, resourceQuotaKind } from '../../../kinds/index.js'
 import { names } from '../../../names/index.js'
 import { type ApiObject, addQuantities, compareQuantities, formatQuantity, quantity, subtractQuantities } from '../../../object/index.js'
-import { describeMissingResources, extendedUsageOf, matchesQuotaScopes, type Usage, usageOf } from '../../../usage/index.js'
+import { describeMissingResources, extendedUsageOf, matchesQuotaScopes, type Usage, usageAt } from '../../../usage/index.js'
 import { cachedEntry, entriesOf } from '../../storage/cache-lookup.js'
 import type { CacheEntry } from '../../storage/watch-cache/entry.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/reflector.js'
@@ -105,7 +105,7 @@ function deltaOf(context: PluginContext, quota: ResourceQuota, { call, object, o
   const { gates } = context
   const usage = (counted: ApiObject | undefined): Usage => {
     if (counted === undefined || !matchesQuotaScopes(quota, kind, counted)) return new Map()
-    const baseUsage = usageOf(kind, counted, gates.has('DRAImplicitResourceQuota'))
+    const baseUsage = usageAt(context.ctx.clusterMs, kind, counted, gates.has('DRAImplicitResourceQuota'))
     // A claim's usage of extended resources depended on its pod and the device classes at the time, so only the controller releases it.
     if (counted === old || kind.schemaName !== names.resourceClaims.schemaName || !gates.has('DRAExtendedResource')) return baseUsage
     const { namespace } = call.target

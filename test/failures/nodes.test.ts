@@ -1,0 +1,125 @@
+// Tests what becomes of a failed node, and of its pods, quotas and volumes.
+
+import '../slow.js'
+import t from 'tap'
+import { Cluster, conditionOf, inDefault, podOf } from './simulated-cluster.js'
+
+const small = { nodes: 2, stores: 1 }
+
+t.test('a terminating pod on a dead node loses its readiness, and its quota at the next recount', async t => {
+  const cluster = new Cluster(small)
+  const quota = `${inDefault}/resourcequotas/tight`
+  const usedPods = () => cluster.get(quota).status?.used?.pods
+  cluster.request('POST', `${inDefault}/resourcequotas`, { metadata: { name: 'tight' }, spec: { hard: { pods: '2' } } })
+  cluster.until('the quota has a status', usedPods)
+  for (const name of ['stuck', 'forced']) cluster.runPod(name, { nodeName: 'worker-1', terminationGracePeriodSeconds: 2 })
+  cluster.inject('kill', 'worker-1', { stayDown: true })
+  for (const name of ['stuck', 'forced']) cluster.request('DELETE', `${inDefault}/pods/${name}`)
+  cluster.until('the node is lost', () => cluster.nodeStatus('worker-1') === 'Unknown')
+  cluster.wait(1)
+  t.equal(conditionOf(cluster.get(`${inDefault}/pods/stuck`), 'Ready'), 'False')
+  t.match(cluster.try('POST', `${inDefault}/pods`, podOf('early')).error.message, /exceeded quota/)
+
+  cluster.advanceClock(300)
+  cluster.until('the quota is free', () => usedPods() === '0', 5)
+  cluster.createPod('replacement')
+  cluster.request('DELETE', `${inDefault}/pods/forced?gracePeriodSeconds=0`)
+  t.equal(usedPods(), '1', 'a pod is not released twice')
+})
+
+t.test('a stuck pod that is deleted before any recount frees its quota', async t => {
+  const cluster = new Cluster(small)
+  const usedPods = () => cluster.get(`${inDefault}/resourcequotas/tight`).status?.used?.pods
+  cluster.request('POST', `${inDefault}/resourcequotas`, { metadata: { name: 'tight' }, spec: { hard: { pods: '1' } } })
+  cluster.until('the quota has a status', usedPods)
+  cluster.createPod('stuck', { nodeName: 'nowhere', terminationGracePeriodSeconds: 1 })
+  cluster.request('DELETE', `${inDefault}/pods/stuck`)
+  cluster.wait(5)
+  t.equal(usedPods(), '1')
+  cluster.request('DELETE', `${inDefault}/pods/stuck?gracePeriodSeconds=0`)
+  cluster.wait(1)
+  t.equal(usedPods(), '0')
+})
+
+t.test('a node whose clock steps back is Unknown after one grace period, and then recovers', async t => {
+  const cluster = new Cluster(small)
+  const statuses = new Set()
+  cluster.wait(15)
+  cluster.host.watch('/api/v1/nodes?watch=1&fieldSelector=metadata.name%3Dworker-1', 600_000, ({ object }) =>
+    statuses.add(conditionOf(object, 'Ready'))
+  )
+  cluster.inject('skew', 'worker-1', { byMs: -3_600_000 })
+  const seconds = cluster.until('the node is Unknown', () => statuses.has('Unknown'))
+  t.ok(seconds >= 40 && seconds <= 60, `${seconds} s`)
+  cluster.until('the node is Ready', () => cluster.nodeStatus('worker-1') === 'True', 65)
+  statuses.clear()
+  cluster.wait(70)
+  t.notOk(statuses.has('Unknown'), 'it stays Ready with its wrong clock')
+})
+
+/** Creates a node that has no kubelet, and is Ready for one grace period. Then force-deletes a pod whose volume is in use there. */
+function abandonVolume(cluster: Cluster): () => boolean {
+  const storage = '/apis/storage.k8s.io/v1'
+  const driver = 'disks.example.com'
+  const volume = { accessModes: ['ReadWriteOnce'], storageClassName: 'manual' }
+  const size = { storage: '1Gi' }
+  const metadata = { name: 'db' }
+  const status = { conditions: [{ type: 'Ready', status: 'True' }], volumesInUse: [`kubernetes.io/csi/${driver}^disk`] }
+  const isAttached = (): boolean => cluster.get(`${storage}/volumeattachments`).items.length > 0
+  cluster.request('POST', `${storage}/csidrivers`, { metadata: { name: driver }, spec: { attachRequired: true } })
+  cluster.request('POST', '/api/v1/nodes', { metadata: { name: 'far' }, status })
+  cluster.request('POST', '/api/v1/persistentvolumes', {
+    metadata,
+    spec: { ...volume, capacity: size, csi: { driver, volumeHandle: 'disk' } }
+  })
+  cluster.request('POST', `${inDefault}/persistentvolumeclaims`, {
+    metadata,
+    spec: { ...volume, volumeName: 'db', resources: { requests: size } }
+  })
+  cluster.createPod('db', { nodeName: 'far', volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'db' } }] })
+  cluster.until('the volume is attached', isAttached, 10)
+  cluster.request('DELETE', `${inDefault}/pods/db?gracePeriodSeconds=0`)
+  cluster.wait(1)
+  return isAttached
+}
+
+t.test('a volume is detached from a dead node six minutes after its pod is deleted', async t => {
+  const cluster = new Cluster({ nodes: 0, stores: 1 })
+  const isAttached = abandonVolume(cluster)
+  t.equal(cluster.nodeStatus('far'), 'True', 'the pod is deleted before the node is lost')
+  cluster.advanceClock(350)
+  cluster.wait(1)
+  t.ok(isAttached())
+  cluster.wait(15)
+  t.notOk(isAttached())
+})
+
+const outOfService = { spec: { taints: [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }] } }
+for (const [cause, method, body] of [
+  ['the out-of-service taint', 'PATCH', outOfService],
+  ['deleting the node', 'DELETE', undefined]
+])
+  t.test(`${cause} frees a volume whose pod is already gone`, async t => {
+    const cluster = new Cluster({ nodes: 0, stores: 1 })
+    const isAttached = abandonVolume(cluster)
+    t.ok(isAttached())
+    cluster.request(method, '/api/v1/nodes/far', body)
+    cluster.wait(1)
+    t.notOk(isAttached())
+  })
+
+for (const [kubernetesVersion, hits] of [
+  ['1.34', 1],
+  ['1.35', 0]
+])
+  t.test(`a restarted kubelet of ${kubernetesVersion} ${hits === 0 ? 'cannot' : 'can'} get an old list of pods`, async t => {
+    const cluster = new Cluster({ nodes: 1, stores: 1, kubernetesVersion })
+    cluster.runPod('old')
+    const asOf = Number(cluster.get(`${inDefault}/pods/old`).metadata.resourceVersion)
+    cluster.request('DELETE', `${inDefault}/pods/old?gracePeriodSeconds=0`)
+    cluster.inject('api', 'worker-1/kubelet', { verb: 'list', resource: 'pods', asOf })
+    cluster.inject('kill', 'worker-1/kubelet')
+    cluster.wait(3)
+    const { faults } = cluster.resultOf(cluster.host.faults())
+    t.equal(faults.find(({ fault }) => fault.action === 'api').hits, hits)
+  })

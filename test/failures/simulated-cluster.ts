@@ -1,0 +1,93 @@
+// A whole cluster in the simulator, as a client sees it while things fail. The tests in this folder expect what Kubernetes 1.34 does.
+
+import { ask } from '../../lib/runtime/actor/index.js'
+import { SimulatedHost } from '../../lib/simulation/experiment/simulated-cluster-adapter.js'
+import { clusterActors } from '../../lib/simulation/node/cluster-seed.js'
+
+export const inDefault = '/api/v1/namespaces/default'
+const requestTimeoutMs = 90_000
+
+export const conditionOf = (object, type: string) => object.status?.conditions?.find(condition => condition.type === type)?.status
+
+export class Cluster {
+  readonly host: SimulatedHost
+  readonly world
+
+  constructor(cluster: object, seed = 1) {
+    this.host = new SimulatedHost({ cluster }, { cast: clusterActors, seed })
+    this.world = this.host.cluster.world
+    this.host.start()
+  }
+
+  wait(seconds: number): void {
+    this.world.run(this.world.nowMs + seconds * 1000)
+  }
+
+  /** Polls twice a second, and returns how many seconds have passed. */
+  until(description: string, isTrue: () => unknown, limitS = 120): number {
+    const startedMs = this.world.nowMs
+    while (!isTrue()) {
+      if (this.world.nowMs - startedMs > limitS * 1000) throw new Error(`not in ${limitS} s: ${description}`)
+      this.wait(0.5)
+    }
+    return (this.world.nowMs - startedMs) / 1000
+  }
+
+  resultOf(pending) {
+    if (!this.world.runUntil(() => pending.done, this.world.nowMs + 2 * requestTimeoutMs)) throw new Error('there is no result')
+    if (pending.error !== undefined) throw new Error(pending.error)
+    return pending.value
+  }
+
+  inject(action: string, targets: string | string[], options = {}) {
+    return this.resultOf(this.host.inject({ action, targets: [targets].flat(), ...options }))
+  }
+
+  advanceClock(seconds: number): void {
+    this.resultOf(this.host.advanceClock(seconds * 1000))
+  }
+
+  /** Sends one request to one API server, without retries. */
+  send(method: string, path: string, body?: object, apiserver = 'control-0/apiserver') {
+    const startedMs = this.world.nowMs
+    const request = { method, path, ...(body && { body: Buffer.from(JSON.stringify(body)) }) }
+    const outcome = this.resultOf(this.world.client.run(() => ask(apiserver, requestTimeoutMs, 'request', request)))
+    if (!outcome.ok) throw new Error(`${apiserver} did not respond: ${outcome.error.code}`)
+    const seconds = Math.round((this.world.nowMs - startedMs) / 1000)
+    return { status: outcome.value.status, text: Buffer.from(outcome.value.body).toString(), seconds }
+  }
+
+  /** Returns the API client's result. */
+  try(method: string, path: string, body?: object) {
+    const contentType = method === 'PATCH' ? 'application/merge-patch+json' : undefined
+    return this.resultOf(this.host.request({ method, path, body, contentType }, requestTimeoutMs))
+  }
+
+  request(method: string, path: string, body?: object) {
+    const result = this.try(method, path, body)
+    if (!result.ok) throw new Error(`${method} ${path}: ${result.error.message}`)
+    return result.value
+  }
+
+  get(path: string) {
+    return this.request('GET', path)
+  }
+
+  createPod(name: string, spec = {}) {
+    return this.request('POST', `${inDefault}/pods`, podOf(name, spec))
+  }
+
+  runPod(name: string, spec = {}): void {
+    this.createPod(name, spec)
+    this.until(`${name} is ready`, () => conditionOf(this.get(`${inDefault}/pods/${name}`), 'Ready') === 'True')
+  }
+
+  nodeStatus(name: string): string {
+    return conditionOf(this.get(`/api/v1/nodes/${name}`), 'Ready')
+  }
+}
+
+export const podOf = (name: string, spec = {}) => ({
+  metadata: { name },
+  spec: { containers: [{ name: 'main', image: 'nginx' }], ...spec }
+})
