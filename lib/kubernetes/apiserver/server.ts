@@ -114,7 +114,8 @@ export class ApiServer {
       onLoaded(isReload) {
         if (isReload) server.#expireWatches()
         cache.notifyListeners(cache.cachers)
-      }
+      },
+      onStoreLost: () => this.#dropWatches()
     })
     this.recorder = options.history === undefined ? undefined : new RequestRecorder(ctx, this.#loaded, options.history)
     const { reflector, broadcast, recorder } = this
@@ -155,9 +156,7 @@ export class ApiServer {
   *#takeLease({ endpoint, advertised = endpoint.address }: BootstrapEnvironment): Flow<void> {
     const leases = new ServerLeases(this.components.storage, this.#send, { address: advertised, port: endpoint.port })
     yield* leases.renew()
-    // Like upstream, end all watches when etcd is unreachable. A silent watch would stop its client from switching to a
-    // server with newer data.
-    this.#lease = { leases, renewal: this.#ctx.run(leases.renewPeriodically(() => this.#dropWatches())) }
+    this.#lease = { leases, renewal: this.#ctx.run(leases.renewPeriodically()) }
   }
 
   *releaseLease(): Flow<void> {
@@ -213,9 +212,9 @@ export class ApiServer {
     this.#activeRequests.delete(id)
   }
 
+  /** As upstream, a watch whose client has stopped reading ends normally, so the client can resume it without a list. */
   httpStalled(id: number): void {
-    this.cancelHttpRequest(id)
-    this.#ctx.tell(this.#ctx.port(httpPort), 'abort', { ids: [id] })
+    this.#watchOutput.end([id])
   }
 
   *#serveHttp(request: HttpRequest): Flow<void> {
@@ -279,7 +278,6 @@ export class ApiServer {
 
   /** Ends all watches without an error, so that clients resume them here or on another server. */
   #dropWatches(): void {
-    this.#ctx.log('the store does not answer: all watches end')
     for (const watchGroup of this.broadcast.watcherGroups()) this.broadcast.end(watchGroup, this.#watchOutput)
   }
 

@@ -11,6 +11,7 @@ import {
   type ApiObject,
   apiVersionOf,
   type DeleteOptions,
+  errors,
   excerptOf,
   type Json,
   JsonMembers,
@@ -134,7 +135,7 @@ export class ApiClient {
    */
   *isAlive(apiserver: ApiRef, recentMs: number): Flow<boolean> {
     if (this.#ctx.nowMs - (this.#lastContactMs.get(apiserver) ?? Number.NEGATIVE_INFINITY) < recentMs) return true
-    const request = { method: 'GET', path: '/livez' } as const
+    const request = { method: 'GET', path: '/livez?exclude=etcd' } as const
     this.recordContact(apiserver)
     const outcome: Outcome<ApiResponse> = yield* ask(apiserver, livezTimeoutMs, 'request', request)
     if (outcome.ok) return true
@@ -263,8 +264,9 @@ export class ApiClient {
     const request: ApiRequest = { method: 'GET', path, ...form }
     const opened: Outcome<Source<Uint8Array>> = yield* open(apiserver, timeoutMs, 'watch', request)
     if (opened.ok) return ok({ source: opened.value, apiserver })
-    if (isTransportFailure(opened.error)) this.reportFailure(apiserver)
-    return failed(failureToApiError(opened.error))
+    const error = failureToApiError(opened.error)
+    if (isTransportFailure(opened.error) || hasLostStore(error)) this.reportFailure(apiserver)
+    return failed(error)
   }
 
   *#recordWrite<T extends ApiObject>(
@@ -298,6 +300,7 @@ export class ApiClient {
       const result = outcome.ok ? decodeResponse(outcome.value, options) : failed(failureToApiError(outcome.error))
       if (outcome.ok) this.recordContact(apiserver)
       else if (isTransportFailure(outcome.error)) this.reportFailure(apiserver)
+      if (!result.ok && hasLostStore(result.error)) this.reportFailure(apiserver)
       const delayMs = this.#retryDelayMs(request, outcome, result, attempts, backOff)
       if (delayMs === undefined || this.#ctx.nowMs + delayMs >= deadlineMs) return result
       if (delayMs > 0) yield { step: 'sleep', clock: 'real', delayMs }
@@ -340,6 +343,9 @@ export class ApiClient {
     return formatQuery(this.#query(options))
   }
 }
+
+/** Such an API server fails its readiness check, so a real cluster's load balancer would choose another one. */
+const hasLostStore = ({ message }: ApiError): boolean => message === errors.storageInitializingMessage
 
 /** An object to write. `apiVersion` and `kind` are optional because the client fills them in from the resource. */
 export type ObjectInput<T extends ApiObject> = Omit<T, 'apiVersion' | 'kind'> & Partial<Pick<ApiObject, 'apiVersion' | 'kind'>>

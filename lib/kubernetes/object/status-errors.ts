@@ -271,6 +271,12 @@ export const serviceUnavailable = (message: string): StatusError => failure(503,
 export const serverStarting = (): StatusError =>
   failure(503, 'ServiceUnavailable', 'the API server has not yet read the store: try again', { retryAfterSeconds: 1 })
 
+export const storageInitializingMessage = 'storage is (re)initializing'
+
+/** Returns the error of an API server whose watch cache has lost the store. */
+export const storageInitializing = (retryAfterSeconds: number): StatusError =>
+  tooManyRequests(storageInitializingMessage, retryAfterSeconds)
+
 /** Returns the response to a DELETE that removed the object. */
 export function success(resource: GroupResource, name: string, uid?: string): Status {
   const details: StatusDetails = { ...detailsOf(resource, name), ...(uid === undefined ? {} : { uid }) }

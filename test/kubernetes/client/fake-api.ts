@@ -209,7 +209,7 @@ function matchesRoute({ collection, namespace, query }: Route, objectCollection:
 }
 
 function serve(ctx: Ctx, history: FakeStore, request: ApiRequest): ApiResponse {
-  if (request.path === '/livez') return jsonResponse('ok')
+  if (request.path.startsWith('/livez')) return jsonResponse('ok')
   const route = history.route(request.path)
   if (route === undefined) return discovery(history, request.path)
   const { method } = request

@@ -107,7 +107,7 @@ function isInCollection(path: string, collection: string): boolean {
 
 function serve(store: FakeStore, state: State, { method, path: full, body }: ApiRequest): ApiResponse {
   const path = full.split('?')[0] as string
-  if (path === '/livez') return response('ok')
+  if (path.startsWith('/livez')) return response('ok')
   const sent = body === undefined ? undefined : JSON.parse(decoder.decode(body))
   if (path.endsWith('/binding')) return bind(store, state, path.slice(0, -'/binding'.length), sent)
   const target = path.replace(/\/status$/, '')

@@ -9,8 +9,8 @@ export const apiMutations: readonly Mutation[] = [
     file: 'lib/kubernetes/apiserver/storage/watch-cache/reflector.ts',
     replace: [
       [
-        '        this.awaitRevision(outcome.value.revision, deferredReply)',
-        '        if (this.ready) this.#cache.revision = Math.max(this.#cache.revision, outcome.value.revision)\n        this.awaitRevision(outcome.value.revision, deferredReply)'
+        '      for (const deferredReply of waiters) this.awaitRevision(',
+        '      if (this.ready) this.#cache.revision = Math.max(this.#cache.revision, outcome.value.revision)\n      for (const deferredReply of waiters) this.awaitRevision('
       ]
     ],
     workload: 'apiservers',

@@ -43,18 +43,11 @@ export class ServerLeases {
     this.#key = prefix + joinHostPort(endpoint.address, endpoint.port)
   }
 
-  /**
-   * Call this after a first `renew`. `onExpired` is called whenever this server's lease has gone a whole duration
-   * without a renewal.
-   */
-  *renewPeriodically(onExpired: () => void): Flow<void> {
-    const { ctx } = this.#storage
-    for (let sinceMs = ctx.nowMs; ; ) {
+  /** Call this after a first `renew`. */
+  *renewPeriodically(): Flow<void> {
+    for (;;) {
       yield* sleep('real', renewEveryMs)
-      const isRenewed = yield* this.renew()
-      if (!isRenewed && ctx.nowMs - sinceMs < leaseDurationMs) continue
-      if (!isRenewed) onExpired()
-      sinceMs = ctx.nowMs
+      yield* this.renew()
     }
   }
 

@@ -1,6 +1,6 @@
 // The filter that holds a request until the server has loaded what it needs to respond.
 //
-// A starting server replays recent revisions. Until it has caught up, its kinds, roles and admission rules are old ones.
+// Until its cache is loaded, a starting server does not know the cluster's kinds, roles and admission rules.
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'

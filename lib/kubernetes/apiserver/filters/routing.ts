@@ -25,6 +25,10 @@ import { findVirtualResource, type VirtualContext } from '../virtual/virtual-res
 import type { Exchange, Filter } from './filter.js'
 import type { StartupState } from './hold-until-ready.js'
 
+/** As upstream, a write of one object gets at most this long, whatever the request's timeout is. */
+const writeTimeoutMs = 34_000
+const singleWriteVerbs: ReadonlySet<string> = new Set(['create', 'update', 'patch', 'delete'])
+
 export interface RoutingDependencies {
   readonly storage: CacheReader
   readonly aggregation: AggregationContext
@@ -90,6 +94,7 @@ export function buildResourceCall(
   if (!isForwarded) checkQuery(requested, query, incoming.contentType)
   // As upstream, a watch ignores the request timeout and is limited by `timeoutSeconds` instead.
   const requestedTimeoutMs = requested.verb === 'watch' || isForwarded || isRelayed ? Number.POSITIVE_INFINITY : parseTimeoutMs(query)
+  const verbTimeoutMs = singleWriteVerbs.has(requested.verb) && !isForwarded && !isRelayed ? writeTimeoutMs : Number.POSITIVE_INFINITY
   const form = incoming.heads === 'tied' ? ownedOrFinalizedFormat : incoming.heads === true ? metadataOnlyFormat : internalClientFormat
   const internalFormat = incoming.light ? { ...form, light: true } : form
   const accepted = incoming.isInternal || isText ? internalFormat : negotiate(incoming.accept, query, resource.kind.schema !== undefined)
@@ -108,7 +113,7 @@ export function buildResourceCall(
     protobuf: loaded.protobuf,
     contentType: incoming.contentType,
     body: incoming.body,
-    deadlineMs: storage.ctx.nowMs + Math.min(incoming.timeoutMs, requestedTimeoutMs),
+    deadlineMs: storage.ctx.nowMs + Math.min(incoming.timeoutMs, requestedTimeoutMs, verbTimeoutMs),
     agent: incoming.agent,
     userAgent: incoming.headers['user-agent'] ?? '',
     remoteAddress: incoming.remoteAddress,

@@ -6,8 +6,7 @@
 // `/healthz` or `/readyz` therefore finds the `default` namespace. `/livez` passes earlier, as upstream's does during
 // its grace period, because components use it to see whether a server responds at all.
 //
-// An external etcd is queried on each `/healthz` and `/readyz`, so that a load balancer avoids a server that cannot
-// reach it.
+// As upstream, the `etcd` checks of all three probes read from the store, so they fail without a quorum.
 //
 // There are no checks for features that kabuki lacks: apiserver identities and peers, the loopback certificate, and
 // legacy token tracking.
@@ -60,13 +59,14 @@ export function* serveHealth(
   query: Query,
   isBootstrapped: boolean
 ): Flow<HttpReply> {
-  const checks = yield* runChecks(monitoring, probe, isBootstrapped)
+  const excluded = query.all('exclude')
+  const isWanted = (check: string): boolean => (name === '' ? !excluded.includes(check) : check === name)
+  const checks = yield* runChecks(monitoring, probe, isBootstrapped, isWanted)
   if (name !== '') {
     const check = checks.find(candidate => candidate.name === name)
     if (check === undefined) throw errors.unknownPath()
     return check.failure === '' ? textReply(200, 'ok') : textReply(500, `internal server error: ${check.failure}\n`)
   }
-  const excluded = query.all('exclude')
   const isHealthy = checks.every(check => excluded.includes(check.name) || check.failure === '')
   if (isHealthy && query.get('verbose') === undefined) return textReply(200, 'ok')
   const lines = checks.map(check => {
@@ -94,20 +94,29 @@ export function* serveSlis(monitoring: MonitoringContext, isBootstrapped: boolea
   return { status: 200, contentType: prometheusContentType, body: encoder.encode(formatFamilies(families)) }
 }
 
-function* runChecks(monitoring: MonitoringContext, probe: Probe, isBootstrapped: boolean): Flow<readonly CheckResult[]> {
+/** The store is read only if a check that needs it is wanted. */
+function* runChecks(
+  monitoring: MonitoringContext,
+  probe: Probe,
+  isBootstrapped: boolean,
+  isWanted = (_name: string) => true
+): Flow<readonly CheckResult[]> {
   const kmsErrors = yield* monitoring.transformer.health()
   const isStarted = isBootstrapped || probe === 'livez'
   const { ctx, store } = monitoring
-  const read = probe !== 'livez' && store.hasSingleEndpoint ? yield* store.revision(ctx.nowMs + etcdTimeoutMs) : undefined
+  const names = checkNames(probe, kmsErrors !== undefined, monitoring.gates)
+  const read = names.filter(isStoreCheck).some(isWanted) ? yield* store.revision(ctx.nowMs + etcdTimeoutMs) : undefined
   const failureOf = (name: string): string => {
-    if (name.startsWith('etcd') && read?.ok === false) return `error getting data from etcd: ${formatStoreFailure(read.error)}`
+    if (isStoreCheck(name) && read?.ok === false) return `error getting data from etcd: ${formatStoreFailure(read.error)}`
     if (name === 'kms-providers') return kmsErrors?.join(', ') ?? ''
     return isStarted || startupIndependentChecks.includes(name) ? '' : 'not finished'
   }
-  const checks = checkNames(probe, kmsErrors !== undefined, monitoring.gates).map(name => ({ name, failure: failureOf(name) }))
-  for (const check of checks) monitoring.metrics.recordHealthCheck(probe, check.name, check.failure === '')
+  const checks = names.map(name => ({ name, failure: failureOf(name) }))
+  for (const check of checks) if (isWanted(check.name)) monitoring.metrics.recordHealthCheck(probe, check.name, check.failure === '')
   return checks
 }
+
+const isStoreCheck = (name: string): boolean => name.startsWith('etcd')
 
 function checkNames(probe: Probe, hasKmsProviders: boolean, gates: Gates): string[] {
   const enabledHooks = hooks.filter(name => !name.endsWith('/storage-readiness') || gates.has('WatchCacheInitializationPostStartHook'))

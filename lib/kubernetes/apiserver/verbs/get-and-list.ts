@@ -9,9 +9,9 @@ import { ResponseSerializer } from '../request/serializer.js'
 import { keyOf } from '../resources/catalogue.js'
 import type { CacheEntry } from '../storage/watch-cache/entry.js'
 import type { Registry } from './handler-dependencies.js'
-import { parseListOptions } from './list-options.js'
+import { type ListOptions, parseListOptions } from './list-options.js'
 import { type ListPage, readPage } from './list-pagination.js'
-import { awaitRevision } from './wait-for-resource-version.js'
+import { awaitRevision, checkCacheIsLive } from './wait-for-resource-version.js'
 
 export function* get(registry: Registry, call: ResourceCall): Flow<HttpReply> {
   const { resource, target, query } = call
@@ -39,10 +39,17 @@ export function* list(registry: Registry, call: ResourceCall): Flow<HttpReply> {
   const options = parseListOptions(call.query)
   if (call.accepted.isSingleObject === true) throw errors.notAcceptableList(call.resource.kind.kind)
   const serializer = listSerializer(call)
+  if (!isServedByStore(call, options)) checkCacheIsLive(registry)
   // As upstream, a list with `resourceVersion=0` is not paginated.
   const ignoresLimit = options.version === '0' && options.continueToken === ''
   const page = yield* readPage(registry, call, serializer, ignoresLimit ? { ...options, limit: 0 } : options)
   return listReply(registry, serializer, page)
+}
+
+/** Returns whether upstream reads this list from etcd while its cache is not ready. */
+function isServedByStore({ query }: ResourceCall, { limit, match, continueToken }: ListOptions): boolean {
+  if (match === 'Exact' || continueToken !== '') return true
+  return limit > 0 && !query.get('labelSelector') && !query.get('fieldSelector')
 }
 
 export function listReply(registry: Registry, serializer: ResponseSerializer, { entries, metadata }: ListPage): HttpReply {

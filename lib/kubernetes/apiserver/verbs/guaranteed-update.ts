@@ -127,7 +127,7 @@ const lazyEntry =
 /** Reads the current state of a key from the store, bypassing the cache. */
 export function* readEntry(registry: Registry, call: ResourceCall, key: string): Flow<CacheEntry | undefined> {
   const read = yield* registry.store.range({ key }, call.deadlineMs)
-  if (!read.ok) throw errors.timeout(`the store does not answer: ${formatStoreFailure(read.error)}`)
+  if (!read.ok) throw errors.timeout(`the store does not respond: ${formatStoreFailure(read.error)}`)
   return entryOf(call, key, read.value.kvs[0])
 }
 

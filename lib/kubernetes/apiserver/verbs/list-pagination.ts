@@ -141,7 +141,7 @@ function* prepareForSelection({ registry, call, selection, serializer }: ListCon
 
 function historyError({ registry, selection }: ListContext, code: string, revision: number, start: string | undefined) {
   if (code === 'future revision') return errors.tooLargeResourceVersion(revision, registry.cache.revision)
-  if (code !== 'compacted') return errors.timeout(`the store does not answer: ${code}`)
+  if (code !== 'compacted') return errors.timeout(`the store does not respond: ${code}`)
   return start === undefined ? errors.listTooOld() : errors.continueTooOld(encodeContinueToken({ revision: -1, start }, selection.prefix))
 }
 

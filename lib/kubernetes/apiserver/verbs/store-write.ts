@@ -118,7 +118,8 @@ function* commitTxn(storage: Storage, call: ResourceCall, request: ObjectWrite):
     }
     if (outcome.error.code === 'request too large') return { ok: false, tooLarge: errors.requestEntityTooLarge(outcome.error.detail) }
     if (outcome.error.code === 'over quota' && !uncertain) throw errors.storageError(`${outcome.error.detail}. ${quotaAdvice}`)
-    if (outcome.error.definite && !uncertain)
+    // A store without a leader rejects every attempt. Upstream's client waits instead, so the request times out.
+    if (outcome.error.definite && !uncertain && storage.ctx.nowMs < call.deadlineMs)
       throw errors.serviceUnavailable(`the store is not available: ${formatStoreFailure(outcome.error)}`)
     if (outcome.error.code === 'no space') throw errors.internalError(outcome.error.detail)
     throw errors.timeout('request did not complete within the allotted timeout')

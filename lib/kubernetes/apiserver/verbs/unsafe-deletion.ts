@@ -24,7 +24,7 @@ export function* removeUnreadable(registry: Registry, call: ResourceCall, dryRun
   if (decision !== 'allow') throw errors.forbidden(...errorSubject, `not permitted to do "${verb}", reason: ${reason}`)
   const key = keyOf(resource, target.namespace, target.name)
   const read = yield* registry.store.rawRange({ key }, call.deadlineMs)
-  if (!read.ok) throw errors.timeout(`the store does not answer: ${formatStoreFailure(read.error)}`)
+  if (!read.ok) throw errors.timeout(`the store does not respond: ${formatStoreFailure(read.error)}`)
   const [stored] = read.value.kvs
   if (stored === undefined) throw errors.notFound(...errorSubject)
   const [value] = yield* registry.transformer.decryptHistorical([stored])

@@ -5,18 +5,35 @@ import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { errors, field } from '../../object/index.js'
 import type { Storage } from '../storage/storage-dependencies.js'
 import { formatStoreFailure } from '../storage/store-client.js'
-import { freshTimeoutMs, readTimeoutMsOf } from '../storage/watch-cache/reflector.js'
+import { freshTimeoutMs, revisionTimeoutMs } from '../storage/watch-cache/reflector.js'
+
+const retryAfterSecondsMax = 30
+/** Upstream's delay grows at this rate, for each second that the cache has been down. */
+const retryAfterGrowth = 0.06
+
+/** Throws if the cache has lost the store. As upstream, a request that only the cache can serve then gets a 429. */
+export function checkCacheIsLive({ ctx, cache }: Storage): void {
+  if (cache.staleSinceMs === undefined) return
+  const downSeconds = (ctx.nowMs - cache.staleSinceMs) / 1000
+  throw errors.storageInitializing(Math.min(retryAfterSecondsMax, Math.floor(Math.exp(retryAfterGrowth * downSeconds))))
+}
+
+/** As upstream, a consistent read waits for the store until the request's deadline. */
+function* awaitFresh({ ctx }: Storage, deadlineMs: number): Flow<void> {
+  for (;;) {
+    const fresh = yield* ask(ctx.self, Math.max(1, Math.min(revisionTimeoutMs, deadlineMs - ctx.nowMs)), 'fresh')
+    if (fresh.ok) return
+    if (fresh.error.code === 'restored') throw errors.serviceUnavailable(fresh.error.detail)
+    if (fresh.error.code === 'store' || ctx.nowMs >= deadlineMs)
+      throw errors.timeout(`the store does not respond: ${formatStoreFailure(fresh.error)}`)
+  }
+}
 
 /** Waits until the cache is recent enough to serve a read with this resource version. */
 export function* awaitRevision(storage: Storage, version: string | undefined, deadlineMs: number): Flow<void> {
   const { ctx, cache } = storage
-  if (version === undefined || version === '') {
-    const timeoutMs = Math.max(1, Math.min(readTimeoutMsOf(storage.store), deadlineMs - ctx.nowMs))
-    const fresh = yield* ask(ctx.self, timeoutMs, 'fresh')
-    if (!fresh.ok && fresh.error.code === 'restored') throw errors.serviceUnavailable(fresh.error.detail)
-    if (!fresh.ok) throw errors.timeout(`the store does not answer: ${formatStoreFailure(fresh.error)}`)
-    return
-  }
+  if (version === undefined || version === '' || cache.staleSinceMs !== undefined) yield* awaitFresh(storage, deadlineMs)
+  if (version === undefined || version === '') return
   const revision = parseRevision(version)
   const reached = yield* ask(ctx.self, freshTimeoutMs, 'reach', { revision })
   if (!reached.ok && reached.error.code === 'restored') throw errors.serviceUnavailable(reached.error.detail)

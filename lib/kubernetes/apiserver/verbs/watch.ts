@@ -19,7 +19,7 @@ import type { Registry } from './handler-dependencies.js'
 import { parseListOptions } from './list-options.js'
 import { checkReadable } from './list-pagination.js'
 import { preloadSelectorValues, type Selection, selectionOf, visitSelected } from './selector-matching.js'
-import { awaitRevision, parseRevision } from './wait-for-resource-version.js'
+import { awaitRevision, checkCacheIsLive, parseRevision } from './wait-for-resource-version.js'
 import { type WatchBroadcaster, WatcherGroup } from './watch-broadcaster.js'
 
 /**
@@ -59,6 +59,7 @@ export function* watch({ registry, broadcast, watches }: WatchContext, call: Res
   const selection = selectionOf(call)
   const presentation = new ResponseSerializer(call.resource, call.accepted, call.protobuf)
   const deadlineMs = ctx.nowMs + options.timeoutMs
+  checkCacheIsLive(registry)
   // A watch that resumes from a revision waits here only until the cache is initialized. For other watches, a failure
   // to reach the requested state is reported in the stream.
   if (!needsCurrentState(options)) yield* awaitRevision(registry, '0', call.deadlineMs)

@@ -69,6 +69,20 @@ async function overHttp2(method: string, path: string, fields: HeaderFields = {}
 const base = '/api/v1/namespaces/default'
 const json = { 'content-type': 'application/json' }
 
+t.test('a watch whose client stops reading ends normally, after whole events', async t => {
+  const secrets = `${base}/secrets`
+  const watch = session.request({ ':path': `${secrets}?watch=1` })
+  await once(watch, 'response')
+  const data = { a: 'x'.repeat(400_000) }
+  const names = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h']
+  for (const name of names) await cluster.post(secrets, { metadata: { name }, data })
+  const lines = Buffer.concat(await watch.toArray()).toString().trim().split('\n')
+  const received = lines.map(line => JSON.parse(line).object.metadata.name)
+  t.equal(watch.rstCode, 0)
+  t.ok(received.length < names.length, 'the watch has ended early')
+  t.strictSame(received, names.slice(0, received.length))
+})
+
 t.test('responses over 128 KiB are compressed if the client accepts gzip', async t => {
   const configMap = (name: string, bytes: number) => ({ metadata: { name, labels: { size: name } }, data: { text: 'a'.repeat(bytes) } })
   for (const object of [configMap('small', 120_000), configMap('large', 300_000), configMap('larger', 900_000)])

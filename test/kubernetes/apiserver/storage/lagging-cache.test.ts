@@ -1,4 +1,4 @@
-// Tests an API server whose watch cache is behind the store. After a restart, it first replays the recent revisions.
+// Tests an API server whose watch cache is behind the store.
 
 import t, { type Test } from 'tap'
 import { sleep } from '../../../../lib/runtime/actor/index.js'
@@ -26,7 +26,7 @@ async function startWithCrd(t: Test) {
   return cluster
 }
 
-/** Starts a second server, whose cache gets no events while `isHeld` is set. */
+/** Starts a second server, whose cache can neither load nor get events while `isHeld` is set. */
 function startSecond(cluster: TestCluster, isHeld: boolean) {
   cluster.startServer(1)
   const second = {
@@ -34,7 +34,13 @@ function startSecond(cluster: TestCluster, isHeld: boolean) {
     request: (method, path, body?) => cluster.request({ method, path, body }, undefined, 1),
     ready: () => cluster.until('the second server is ready', () => cluster.facts('control-1/apiserver').complete === true)
   }
-  cluster.servers[1].components.storage.store.decryptBatches = function* (batches) {
+  const { store } = cluster.servers[1].components.storage
+  const readPages = store.readPages.bind(store)
+  store.readPages = function* (...args) {
+    while (second.isHeld) yield* sleep('real', 5)
+    return yield* readPages(...args)
+  }
+  store.decryptBatches = function* (batches) {
     while (second.isHeld) yield* sleep('real', 5)
     return batches
   }
@@ -99,9 +105,6 @@ t.test('a server that cannot catch up responds with 503, and does not finish the
   await cluster.post(widgets, widget({ name: 'a', finalizers: ['example.com/hold'] }))
   await cluster.remove(crdPath)
   await cluster.settle()
-  // The replay then starts while the first CRD is being deleted.
-  for (let count = 0; count < 1024; count++)
-    cluster.store.mvcc.apply({ type: 'txn', compares: [], success: [{ type: 'put', key: 'other', value: new Uint8Array() }], failure: [] })
   await cluster.patch(`${widgets}/a`, 'merge-patch+json', { metadata: { finalizers: [] } })
   await cluster.until('the CRD is created again', async () => (await cluster.post(crds, crd)).status === 201)
   await cluster.post(widgets, widget({ name: 'a' }))

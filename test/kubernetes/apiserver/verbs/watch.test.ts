@@ -329,10 +329,11 @@ t.test('after a lost store response, the server checks the outcome instead of re
   t.equal((await cluster.get(`${configMaps}/quick`)).status, 404, 'an object that was created and then deleted is not recreated')
 })
 
-t.test('a watch can resume on another or a restarted API server after its server dies', async t => {
+t.test('a watch can resume on another API server after its server dies, but not on a restarted one', async t => {
   const cluster = await TestCluster.start({ members: 2 })
   t.teardown(() => cluster.close())
   cluster.startServer(1)
+  await cluster.until('the second server is ready', () => cluster.facts('control-1/apiserver').ready === true)
   const first = cluster.watch(`${configMaps}?watch=1`)
   await cluster.post(configMaps, configMap('a'))
   await waitForEvents(cluster, first, 1)
@@ -345,8 +346,8 @@ t.test('a watch can resume on another or a restarted API server after its server
   t.strictSame(second.types, ['ADDED b', 'ADDED c'])
   cluster.startServer(0)
   const third = cluster.watch(`${configMaps}?watch=1&resourceVersion=${revisions(first).at(-1)}`)
-  await waitForEvents(cluster, third, 2)
-  t.strictSame(third.events, second.events, 'a restarted server serves events from before its start')
+  await waitForEvents(cluster, third, 1)
+  t.hasStrict(third.events, [{ type: 'ERROR', object: { code: 410 } }], 'a restarted server has no events from before its start')
   await cluster.until('the restarted server is ready', () => cluster.facts('control-0/apiserver').ready === true)
   const { body } = await cluster.get('/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes')
   t.hasStrict(body, { endpoints: [{ addresses: ['127.0.0.1'] }], ports: [{ name: 'https', port: 6443 }] })

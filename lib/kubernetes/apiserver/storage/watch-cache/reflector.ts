@@ -5,8 +5,8 @@
 // reloaded and its watchers are notified. If the store has been restored from a backup, the watchers are notified and
 // the cache stops serving.
 //
-// At startup the cache is loaded at a slightly older revision and catches up through the watch. This gives it the event
-// history for clients that resume a watch from another apiserver, or from this server's previous incarnation.
+// As upstream, the cache has no events from before it was loaded, so a watch from an earlier revision expires. If the
+// store does not respond for half a minute, all watches end, and the cache is loaded again once the store is back.
 
 import { type DeferredReply, type Failure, type Flow, open, reject, sleep } from '../../../../runtime/actor/index.js'
 import { addToMultimap } from '../../../../runtime/std/index.js'
@@ -16,7 +16,6 @@ import { registryRoot } from '../../resources/catalogue.js'
 import type { StoreClient } from '../store-client.js'
 import { type CachedObject, type CacheEvent, type Cacher, prefixEnd, type WatchCache } from './watch-cache.js'
 
-const historyRevisions = 1024 // The number of past revisions that are loaded at startup. Loading 4096 takes 200 ms longer.
 const registryRange = { key: registryRoot, end: prefixEnd(registryRoot) }
 const openTimeoutMs = 2_000
 const idleMs = 500
@@ -30,15 +29,13 @@ const loadTimeoutMs = 10_000 // The timeout applies to each page, because loadin
 const watchWindow = 1024
 /** How long a request waits for the cache to reach a revision, as upstream. */
 export const freshTimeoutMs = 3_000
-/** How long a consistent read waits for the store. This is etcd's own limit of 5 s plus two election timeouts. */
-const storeTimeoutMs = 7_000
-/**
- * How long a consistent read waits for a store with a single endpoint, such as an external etcd. Like upstream, it
- * waits through an election or a slow disk.
- */
-const slowStoreTimeoutMs = 30_000
-
-export const readTimeoutMsOf = ({ hasSingleEndpoint }: StoreClient): number => (hasSingleEndpoint ? slowStoreTimeoutMs : storeTimeoutMs)
+/** How long one attempt to learn the store's revision takes at most. A consistent read repeats it until its own deadline. */
+export const revisionTimeoutMs = 30_000
+/** The store is probed after this long without a change. That is rare in a healthy cluster, where Leases are renewed more often. */
+const silenceMs = 3_000
+const probeTimeoutMs = 5_000
+/** kube-apiserver 1.34 ends its watches 34 s after etcd has lost its quorum. Probes are counted, so that a pause of this thread is no outage. */
+const failedProbesMax = 6
 
 export interface ReflectorCallbacks {
   readonly nowMs: number
@@ -54,6 +51,8 @@ export interface ReflectorCallbacks {
    * `isReload` is true, events may have been missed, so open watches must end.
    */
   onLoaded(isReload: boolean): void
+  /** Called when the store has not responded for a long time. Open watches must end, so that clients can try another server. */
+  onStoreLost(): void
 }
 
 export class CacheReflector {
@@ -64,8 +63,6 @@ export class CacheReflector {
   #isReadingRevision = false
   #revisionWaiters: { readonly revision: number; readonly deferredReply: DeferredReply<CacheRevision>; readonly untilMs: number }[] = []
   #knownRevision = 0 // The latest revision that the store has reported.
-  /** The revision that the cache must reach before it serves any request. */
-  #readyRevision = Number.POSITIVE_INFINITY
   #needsReload = false
 
   constructor(cache: WatchCache, store: StoreClient, callbacks: ReflectorCallbacks) {
@@ -75,11 +72,12 @@ export class CacheReflector {
   }
 
   get ready(): boolean {
-    return this.#cache.revision >= this.#readyRevision && this.#store.restored === undefined
+    return this.#cache.revision > 0 && this.#store.restored === undefined
   }
 
   start(): void {
     this.#callbacks.run(this.#listAndWatch())
+    this.#callbacks.run(this.#monitorStore())
   }
 
   /** Reloads the cache, because objects that could not be decrypted may have become readable. */
@@ -105,27 +103,32 @@ export class CacheReflector {
   awaitRevision(revision: number, deferredReply: DeferredReply<CacheRevision>): void {
     if (this.ready && this.#cache.revision >= revision) return this.#callbacks.answer(deferredReply, { revision: this.#cache.revision })
     if (this.#store.restored !== undefined) return this.#callbacks.answer(deferredReply, reject('restored', this.#store.restored.detail))
-    this.#revisionWaiters.push({ revision, deferredReply, untilMs: this.#callbacks.nowMs + readTimeoutMsOf(this.#store) })
+    this.#revisionWaiters.push({ revision, deferredReply, untilMs: this.#callbacks.nowMs + revisionTimeoutMs })
   }
 
   *#readStoreRevision(): Flow<void> {
     const waiters = this.#freshnessWaiters
     this.#freshnessWaiters = []
     const cachedRevision = this.#cache.revision
-    const outcome = yield* this.#store.revision(this.#callbacks.nowMs + readTimeoutMsOf(this.#store))
+    const deadlineMs = this.#callbacks.nowMs + revisionTimeoutMs
+    const outcome = yield* this.#store.revision(deadlineMs)
     this.#isReadingRevision = false
-    if (!outcome.ok) this.#handleRestore(outcome.error)
-    // The etcd storage actor normally detects a restore first, unless it has restarted in the meantime.
-    else if (outcome.value.revision < cachedRevision && this.#store.hasSingleEndpoint)
-      this.#handleRestore(
-        reject('restored', formatRestoredMessage(`its revision went back from ${cachedRevision} to ${outcome.value.revision}`))
-      )
-    for (const deferredReply of waiters) {
-      if (outcome.ok) {
-        this.#knownRevision = Math.max(this.#knownRevision, outcome.value.revision)
-        this.awaitRevision(outcome.value.revision, deferredReply)
-      } else this.#callbacks.answer(deferredReply, reject(outcome.error.code === 'restored' ? 'restored' : 'store', outcome.error.detail))
+    if (outcome.ok) {
+      this.#detectRestore(outcome.value.revision, cachedRevision)
+      this.#knownRevision = Math.max(this.#knownRevision, outcome.value.revision)
+      for (const deferredReply of waiters) this.awaitRevision(outcome.value.revision, deferredReply)
+      return
     }
+    this.#handleRestore(outcome.error)
+    const code = this.#callbacks.nowMs < deadlineMs ? 'store' : 'timeout'
+    const rejection = reject(outcome.error.code === 'restored' ? 'restored' : code, outcome.error.detail)
+    for (const deferredReply of waiters) this.#callbacks.answer(deferredReply, rejection)
+  }
+
+  /** The etcd storage actor normally detects a restore first, unless it has restarted in the meantime. */
+  #detectRestore(storeRevision: number, cachedRevision: number): void {
+    if (storeRevision >= cachedRevision || !this.#store.hasSingleEndpoint) return
+    this.#handleRestore(reject('restored', formatRestoredMessage(`its revision went back from ${cachedRevision} to ${storeRevision}`)))
   }
 
   #handleRestore({ code, definite, detail }: Failure): void {
@@ -136,36 +139,60 @@ export class CacheReflector {
     for (const { deferredReply } of this.#revisionWaiters.splice(0)) this.#callbacks.answer(deferredReply, reject(code, detail))
   }
 
+  *#monitorStore(): Flow<void> {
+    while (this.#store.restored === undefined) {
+      const { revision } = this.#cache
+      yield* sleep('real', silenceMs)
+      if (!this.ready || this.#cache.staleSinceMs !== undefined || !(yield* this.#isStoreLost(revision))) continue
+      this.#callbacks.log('the store does not respond: all watches end')
+      this.#cache.staleSinceMs = this.#callbacks.nowMs
+      this.#callbacks.onStoreLost()
+    }
+  }
+
+  /** Probes the store until it responds, or until the cache has moved past `revision`. */
+  *#isStoreLost(revision: number): Flow<boolean> {
+    for (let failed = 0; this.#cache.revision === revision; failed++) {
+      if (failed === failedProbesMax) return true
+      const deadlineMs = this.#callbacks.nowMs + probeTimeoutMs
+      const outcome = yield* this.#store.revision(deadlineMs)
+      if (outcome.ok) this.#knownRevision = Math.max(this.#knownRevision, outcome.value.revision)
+      // A failure before the deadline is a response too.
+      if (outcome.ok || this.#callbacks.nowMs < deadlineMs) break
+    }
+    return false
+  }
+
+  /** Returns why the cache must be loaded again, or undefined if its watch can continue. */
+  get #reloadReason(): string | undefined {
+    if (this.#cache.staleSinceMs !== undefined) return 'the store did not respond'
+    return this.#needsReload ? 'objects are decrypted in another way' : undefined
+  }
+
   *#listAndWatch(): Flow<void> {
     for (;;) {
-      const history = this.#cache.revision === 0 ? historyRevisions : 0
-      while (this.#store.restored === undefined && !(yield* this.#load(history))) yield* sleep('real', reopenDelayMs)
+      while (this.#store.restored === undefined && !(yield* this.#load())) yield* sleep('real', reopenDelayMs)
       yield* this.#watch()
       if (this.#store.restored !== undefined) return
-      const reason = this.#needsReload ? 'objects are decrypted in another way' : 'the store compacted what it had not seen'
-      this.#callbacks.log(`watch cache is loaded anew: ${reason}`)
+      this.#callbacks.log(`watch cache is loaded anew: ${this.#reloadReason ?? 'the store compacted what it had not seen'}`)
       this.#needsReload = false
     }
   }
 
-  /** Loads the cache at `history` revisions before the current one, if possible. Returns false if the load failed. */
-  *#load(history: number): Flow<boolean> {
+  /** Returns false if the load failed. */
+  *#load(): Flow<boolean> {
     const current = yield* this.#store.revision(this.#callbacks.nowMs + loadTimeoutMs)
     if (!current.ok) {
       this.#handleRestore(current.error)
       return false
     }
-    let loadRevision = Math.max(1, current.value.revision - history)
-    let state = yield* this.#read(loadRevision)
-    if (state === 'compacted') {
-      loadRevision = current.value.revision
-      state = yield* this.#read(loadRevision)
-    }
+    const { revision } = current.value
+    this.#detectRestore(revision, this.#cache.revision)
+    const state = yield* this.#read(revision)
     if (typeof state === 'string') return false
-    const first = this.#cache.revision === 0
-    this.#cache.reset(state, loadRevision)
-    this.#readyRevision = current.value.revision
-    this.#callbacks.onLoaded(!first)
+    const isReload = this.#cache.revision > 0
+    this.#cache.reset(state, revision)
+    this.#callbacks.onLoaded(isReload)
     this.#wakeWaiters()
     return true
   }
@@ -186,7 +213,7 @@ export class CacheReflector {
 
   /** Watches the store, and returns when the cache must be reloaded, for example after a compaction. */
   *#watch(): Flow<void> {
-    while (this.#store.restored === undefined) {
+    while (this.#store.restored === undefined && this.#reloadReason === undefined) {
       const store = this.#store.current
       const startRevision = this.#cache.revision + 1
       const opened = yield* open(store, openTimeoutMs, 'watch', { ...everyKey, startRevision, packed: true }, watchWindow)
@@ -200,7 +227,7 @@ export class CacheReflector {
       const source = opened.value
       for (;;) {
         const batch = yield* source.next(idleMs)
-        if (this.#needsReload || this.#store.restored !== undefined) return source.close()
+        if (this.#reloadReason !== undefined || this.#store.restored !== undefined) return source.close()
         if (batch.kind === 'items') {
           this.#apply(yield* this.#store.decryptBatches(batch.items))
           if (this.#store.current === store) continue

@@ -218,6 +218,8 @@ export type CachedObject = CacheEntry | StoredObject
 export class WatchCache {
   /** This is 0 until the cache has been loaded. */
   revision = 0
+  /** When the store was given up as unresponsive, on the real clock. Loading the cache again clears this. */
+  staleSinceMs: number | undefined
   /** The keys under `/registry/ranges/`, which represent allocated IP addresses and ports. */
   readonly allocatedKeys = new Set<string>()
   readonly #byName = new Map<string, Cacher>()
@@ -298,6 +300,7 @@ export class WatchCache {
       }
     }
     this.revision = revision
+    this.staleSinceMs = undefined
   }
 
   /** Applies a batch of store events. It skips those already applied, because a stream may be reopened at an earlier revision. */
