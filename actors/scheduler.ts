@@ -8,7 +8,7 @@
 import { socketsPort } from '../lib/io/sockets/index.js'
 import { ApiClient, type ApiRef, LeaderElector } from '../lib/kubernetes/client/index.js'
 import { type GateConfig, gatesOf } from '../lib/kubernetes/feature-gates/index.js'
-import { electionIdentityOf } from '../lib/kubernetes/names/index.js'
+import { type CandidateStart, candidateOf } from '../lib/kubernetes/names/index.js'
 import {
   createExtenders,
   type ElectionSettings,
@@ -24,7 +24,7 @@ import {
 import type { Actor } from '../lib/runtime/actor/index.js'
 import { assert } from '../lib/runtime/std/index.js'
 
-export interface SchedulerArgs {
+export interface SchedulerArgs extends CandidateStart {
   readonly apiservers: readonly ApiRef[]
   readonly gates?: GateConfig
   /** A valid KubeSchedulerConfiguration as plain data. The default has one profile with all plugins. */
@@ -33,8 +33,6 @@ export interface SchedulerArgs {
   readonly plugins?: readonly UserPlugin[]
   /** Overrides the configuration's election settings. Schedulers with different Leases lead at the same time. */
   readonly election?: ElectionSettings
-  /** Identifies the process when several processes form one cluster. */
-  readonly startId?: string
 }
 
 export interface SchedulerProtocol {
@@ -66,7 +64,7 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
       ...settings.election,
       ...args.election,
       namespace: 'kube-system',
-      identity: electionIdentityOf(ctx.self, args.startId),
+      candidate: candidateOf(ctx.self, args),
       onStartedLeading: () => ctx.show({ leader: true, holder: ctx.self }),
       onStoppedLeading: reason => ctx.stop(`leadership lost: ${reason}`),
       onNewLeader: holder => ctx.show({ leader: elector.leading, holder })

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { SupervisorProtocol } from '../../actors/supervisor.js'
 import type { ServerProtocol } from '../kubernetes/apiserver/index.js'
 import type { Lease } from '../kubernetes/kinds/index.js'
-import { electionIdentityOf } from '../kubernetes/names/index.js'
+import { type Candidate, type CandidateStart, candidateOf } from '../kubernetes/names/index.js'
 import type { Ref } from '../runtime/actor/index.js'
 import type { ClusterActors } from './read-only-cluster-views.js'
 import { callApi } from './root-api-client.js'
@@ -22,7 +22,7 @@ export async function releaseLeases(cluster: ClusterActors): Promise<void> {
   const resign = async ({ machine, address, args }: (typeof children)[number]): Promise<void> => {
     await runtime.call(`root/${machine}` as Ref<SupervisorProtocol>, releaseTimeoutMs, 'drop', { address })
     await runtime.stopActor(address, 'the cluster stops')
-    await releaseLeaseOf(cluster, electionIdentityOf(address, (args as { readonly startId?: string }).startId))
+    await releaseLeaseOf(cluster, candidateOf(address, args as CandidateStart))
   }
   const leave = async (): Promise<void> => {
     await Promise.all(children.filter(({ actor }) => leaderElectedActors.includes(actor)).map(resign))
@@ -33,11 +33,11 @@ export async function releaseLeases(cluster: ClusterActors): Promise<void> {
 }
 
 /** A leader releases its Lease as it stops, but does not see the response, and a renewal in flight makes that write conflict. */
-async function releaseLeaseOf(cluster: ClusterActors, identity: string): Promise<void> {
+async function releaseLeaseOf(cluster: ClusterActors, candidate: Candidate): Promise<void> {
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
     const { items } = (await callApi<{ items: Lease[] }>(cluster, 'GET', leasesPath)).body
     if (items === undefined) continue
-    const lease = items.find(({ spec }) => spec?.holderIdentity === identity)
+    const lease = items.find(({ spec }) => candidate.isOwn(spec?.holderIdentity ?? ''))
     if (lease === undefined) return
     const spec = { ...lease.spec, holderIdentity: '', leaseDurationSeconds: 1 }
     if ((await callApi(cluster, 'PUT', `${leasesPath}/${lease.metadata.name}`, { ...lease, spec })).status === 200) return

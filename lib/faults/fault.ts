@@ -27,8 +27,17 @@ export class FaultError extends Error {
   }
 }
 
-/** There is no leader right now. The same fault may be accepted after the election. */
-export class NoLeaderError extends FaultError {}
+const storeElectionMsMax = 5_000
+/** A Lease lasts 15 s, and a candidate looks at it every few seconds. */
+const leaseElectionMsMax = 25_000
 
-/** How long a fault that targets a leader waits for an election. */
-export const electionMsMax = 5_000
+/** There is no leader right now. The same fault may be accepted after the election. */
+export class NoLeaderError extends FaultError {
+  /** How long the fault waits for the election. */
+  readonly waitMs: number
+
+  constructor(role: string, message: string) {
+    super(message)
+    this.waitMs = role === 'store' ? storeElectionMsMax : leaseElectionMsMax
+  }
+}

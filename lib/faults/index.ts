@@ -13,7 +13,7 @@ export {
   pausesOf,
   supervisorCommands
 } from './down-and-paused-actors.js'
-export { electionMsMax, type FaultBase, FaultError, type FieldPath, NoLeaderError } from './fault.js'
+export { type FaultBase, FaultError, type FieldPath, NoLeaderError } from './fault.js'
 export type { FaultKind, ResolvedFault, TargetType } from './fault-kind-definition.js'
 export { warningLine, warningLines } from './fault-limitation-warnings.js'
 export { faultOptionsOf, targetParametersOf } from './fault-parameters.js'

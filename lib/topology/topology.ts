@@ -83,6 +83,11 @@ const etcdStorage = (index: number, { member }: ClusterEnvironment): string => `
 /** The topology knows an actor's address but not its protocol, so this reference fits any protocol. */
 const refTo = (address: string) => address as Ref<never>
 const inOwnThread = (address: string, actor: string, args: unknown): ChildSpec => ({ address, actor, args, thread: address })
+/** A component that stands for election needs a new identity at each restart. */
+const candidate = (address: string, actor: string, args: unknown): ChildSpec => ({
+  ...inOwnThread(address, actor, args),
+  countsRestarts: true
+})
 
 export function buildTopology(config: ClusterConfig, environment: ClusterEnvironment): ClusterTopology {
   const controlMachineCount = Math.max(storesOf(config).length, config.apiservers, config.controllerManagers, config.schedulers)
@@ -138,6 +143,13 @@ const storesOf = (config: ClusterConfig): string[] =>
 const apiserversOf = (config: ClusterConfig, environment: ClusterEnvironment): Ref<never>[] =>
   upTo(config.apiservers).map(index => refTo(`${controlMachineName(index, environment.member)}/apiserver`))
 
+/** As in a kubeadm cluster, a component on a control machine prefers the API server of that machine. */
+function localApiserverFirst(config: ClusterConfig, environment: ClusterEnvironment, index: number): Ref<never>[] {
+  const all = apiserversOf(config, environment)
+  const first = index % all.length
+  return [...all.slice(first), ...all.slice(0, first)]
+}
+
 function controlPlaneActors(config: ClusterConfig, environment: ClusterEnvironment, index: number): ChildSpec[] {
   const machine = controlMachineName(index, environment.member)
   const children: ChildSpec[] = []
@@ -152,8 +164,8 @@ function controlPlaneActors(config: ClusterConfig, environment: ClusterEnvironme
     children.push(inOwnThread(etcdStorage(index, environment), 'etcd-storage', config.etcd))
   if (index < config.apiservers) children.push(inOwnThread(`${machine}/apiserver`, 'apiserver', apiserverArgs(config, environment, index)))
   if (index < config.controllerManagers)
-    children.push(inOwnThread(`${machine}/controller-manager`, 'controller-manager', controllerManagerArgs(config, environment)))
-  if (index < config.schedulers) children.push(inOwnThread(`${machine}/scheduler`, 'scheduler', schedulerArgs(config, environment)))
+    children.push(candidate(`${machine}/controller-manager`, 'controller-manager', controllerManagerArgs(config, environment, index)))
+  if (index < config.schedulers) children.push(candidate(`${machine}/scheduler`, 'scheduler', schedulerArgs(config, environment, index)))
   const placed = config.threads === 'one' ? children.map(child => ({ ...child, thread: `${machine}/main` })) : children
   const plugins = index < config.schedulers ? config.schedulerPlugins : []
   const apiservers = apiserversOf(config, environment)
@@ -188,11 +200,12 @@ export const isSharedCluster = ({ etcd, advertiseAddress, serviceCidr }: Cluster
 const startIdOf = ({ etcd }: ClusterConfig, { isAdvertised, startId }: ClusterEnvironment) =>
   etcd !== undefined && isAdvertised === true && startId !== undefined ? { startId } : {}
 
-/** A component without a standby takes its own Lease back at once, so the Lease's length changes no recovery. */
+/** Only a component's own restart waits for a Lease without a standby. It waits the usual 15 s, so the long Lease changes no recovery. */
+const longElection = { leaseDurationMs: 450_000, renewDeadlineMs: 300_000, retryPeriodMs: 60_000, restartWaitMs: 15_000 }
 const electionOf = (candidates: number, { hasLongLeases }: ClusterEnvironment) =>
-  hasLongLeases === true && candidates === 1 && { election: { leaseDurationMs: 450_000, renewDeadlineMs: 300_000, retryPeriodMs: 60_000 } }
+  hasLongLeases === true && candidates === 1 && { election: longElection }
 
-function controllerManagerArgs(config: ClusterConfig, environment: ClusterEnvironment) {
+function controllerManagerArgs(config: ClusterConfig, environment: ClusterEnvironment, index: number) {
   const hasFabric = config.runtime !== 'simulated' && hasNodes(config, environment)
   // The cluster can have pods without local nodes, because the leading controller manager also manages the nodes on other machines.
   const hasPods = hasNodes(config, environment) || environment.isAdvertised === true || isSharedCluster(config)
@@ -211,7 +224,7 @@ function controllerManagerArgs(config: ClusterConfig, environment: ClusterEnviro
   }
   const threads = environment.hasThreads === true && config.controllerThreads === 'each' && { controllerThreads: config.controllerThreads }
   return {
-    apiservers: apiserversOf(config, environment),
+    apiservers: localApiserverFirst(config, environment, index),
     controllers: config.controllers,
     options,
     ...threads,
@@ -220,8 +233,8 @@ function controllerManagerArgs(config: ClusterConfig, environment: ClusterEnviro
   }
 }
 
-const schedulerArgs = (config: ClusterConfig, environment: ClusterEnvironment) => ({
-  apiservers: apiserversOf(config, environment),
+const schedulerArgs = (config: ClusterConfig, environment: ClusterEnvironment, index: number) => ({
+  apiservers: localApiserverFirst(config, environment, index),
   gates: withGateDefaults(config),
   ...startIdOf(config, environment),
   ...electionOf(config.schedulers, environment),

@@ -3,7 +3,6 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
-  electionMsMax,
   type Fault,
   FaultError,
   type FaultList,
@@ -82,11 +81,11 @@ export class FaultDriver {
 }
 
 async function retryUntilLeaderElected<T>(steps: () => FaultSteps<T>): Promise<T> {
-  for (const untilMs = performance.now() + electionMsMax; ; await sleep(pollIntervalMs)) {
+  for (const startedMs = performance.now(); ; await sleep(pollIntervalMs)) {
     try {
       return await runSteps(steps())
     } catch (error) {
-      if (!(error instanceof NoLeaderError) || performance.now() > untilMs) throw error
+      if (!(error instanceof NoLeaderError) || performance.now() > startedMs + error.waitMs) throw error
     }
   }
 }

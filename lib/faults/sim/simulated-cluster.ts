@@ -11,7 +11,6 @@ import type { TraceRecord } from '../../runtime/trace/index.js'
 import {
   awaitResult,
   type ComponentInfo,
-  electionMsMax,
   FaultError,
   type FaultList,
   type FaultRecord,
@@ -109,12 +108,12 @@ export class SimulatedCluster {
     const rejection = this.#spec.rejectionOf?.(String((fault as { readonly action?: unknown } | undefined)?.action))
     if (rejection !== undefined) return { done: true, value: { ok: false, text: rejection, error: new FaultError(rejection) } }
     const pending: PendingResult<FaultOutcome> = { done: false, value: undefined }
-    const deadlineMs = this.world.nowMs + electionMsMax
+    const startedMs = this.world.nowMs
     const attempt = (): void => {
       this.#bufferedRecords = []
       this.#sentenceOverride = sentence
       runSteps(this.injector.inject(fault), outcome => {
-        if (outcome instanceof NoLeaderError && this.world.nowMs < deadlineMs)
+        if (outcome instanceof NoLeaderError && this.world.nowMs < startedMs + outcome.waitMs)
           return this.world.at(this.world.nowMs + electionPollMs, attempt)
         pending.done = true
         pending.value =

@@ -114,7 +114,7 @@ function resolveRole(all: readonly ComponentInfo[], qualifier: string | undefine
     const followers = all.filter(component => component.leads === false && isUp(component) && component.standing !== 'learner')
     if (followers.length === 0) throw new FaultError(`there is no ${role} follower: ${all.length === 1 ? 'there is only one' : listHint}`)
     if (!all.some(component => component.leads === true))
-      throw new NoLeaderError(`there is no ${role} leader now, and so no follower: name one, such as ${address}`)
+      throw new NoLeaderError(role, `there is no ${role} leader now, and so no follower: name one, such as ${address}`)
     return search.matchesAllInRole ? followers : followers.slice(0, 1)
   }
   if (qualifier === undefined && all.length === 1) return all
@@ -124,7 +124,7 @@ function resolveRole(all: readonly ComponentInfo[], qualifier: string | undefine
   if (leads === undefined)
     throw new FaultError(`${role} is on ${all.length} machines: name ${address}, or '*/${role}' for all, or add --pick 1`)
   const leader = all.find(component => component.leads === true)
-  if (leader === undefined) throw new NoLeaderError(`there is no ${role} leader now: name one, such as ${address}`)
+  if (leader === undefined) throw new NoLeaderError(role, `there is no ${role} leader now: name one, such as ${address}`)
   return [leader]
 }
 

@@ -28,10 +28,13 @@ export function parseTarget(text: string): ParsedTarget {
       `${JSON.stringify(text)} is not a valid target: write scheduler, worker-1, zone/a, pod/web-0, or a comma-separated list`
     )
   const pods = names.filter(name => podPrefix.test(name))
-  if (pods.length === 0) return { of: 'parts', names: names.map(name => name.replace(/^nodes?\//, '')) }
+  if (pods.length === 0) return { of: 'parts', names: names.map(toPartName) }
   if (pods.length < names.length) throw new FaultError(`${text} mixes pods with other targets: write pod/ before each, or use two faults`)
   return { of: 'pods', pods: pods.map(splitNamespace).map(([namespace, name]) => ({ namespace, name })) }
 }
+
+/** Accepts a node as kubectl names it, and a component as the `holderIdentity` of its Lease names it. */
+const toPartName = (name: string): string => name.replace(/^nodes?\//, '').replace(/(?<=\/(scheduler|controller-manager))_[\w-]+$/, '')
 
 function splitNamespace(text: string): readonly [namespace: string, rest: string] {
   const rest = text.replace(podPrefix, '')

@@ -19,7 +19,7 @@ export {
   type ResourceUsage,
   usageWindowMs
 } from './kubelet-protocol.js'
-export { electionDefaults, LeaderElector } from './leader-elector.js'
+export { type ElectionTiming, LeaderElector } from './leader-elector.js'
 export { forEachPage } from './pager.js'
 export { formatQuery, groupResource, type ObjectName, type Resource, resourcePath, resources } from './resource.js'
 export {

@@ -1,27 +1,32 @@
-// Elects at most one leader among several candidates through a coordination.k8s.io Lease, like client-go's leader
-// election.
+// Elects a leader among several candidates through a coordination.k8s.io Lease, like client-go's leader election.
 //
-// As long as real clocks run at nearly the same rate, two candidates never lead at once. A candidate takes over only
-// when a full lease duration has passed on its own real clock since it observed the last renewal. A leader steps down
-// before that, `renewDeadlineMs` after the start of its last successful renewal.
+// A candidate takes over when a full lease duration has passed on its own real clock since it observed the last renewal. A
+// leader stops when its renewals have failed for `renewDeadlineMs`, which is sooner if it runs all the time.
 //
-// As in upstream, there is no fencing: requests from a former leader may still be in flight.
+// As upstream, there is no fencing. A leader that was paused past its Lease works beside its successor until its renewals
+// have failed for that long.
 
-import type { Flow, FlowHandle, Source } from '../../runtime/actor/index.js'
+import { delay, type Flow, type FlowHandle, sleep } from '../../runtime/actor/index.js'
 import { assert } from '../../runtime/std/index.js'
 import type { Lease, LeaseSpec } from '../kinds/index.js'
+import type { Candidate } from '../names/index.js'
 import { formatMicroTime } from '../object/index.js'
 import type { ApiClient, ClientContext } from './api-client.js'
 import { BackOff } from './back-off.js'
 import { resourcePath, resources } from './resource.js'
 
-export interface LeaderElectorOptions {
-  readonly namespace: string
-  readonly name: string
-  readonly identity: string
+export interface ElectionTiming {
   readonly leaseDurationMs?: number // This must be a whole number of seconds.
   readonly renewDeadlineMs?: number
   readonly retryPeriodMs?: number
+  /** How long a restarted candidate waits for the Lease of its earlier incarnation. The default is the Lease's duration. */
+  readonly restartWaitMs?: number
+}
+
+export interface LeaderElectorOptions extends ElectionTiming {
+  readonly namespace: string
+  readonly name: string
+  readonly candidate: Candidate
   /**
    * Called on becoming leader. `isFailover` is true if there was a previous leader, which may have been an earlier
    * incarnation of this candidate.
@@ -32,10 +37,9 @@ export interface LeaderElectorOptions {
   readonly onNewLeader?: (leader: string) => void
 }
 
-export const electionDefaults = { leaseDurationMs: 15_000, renewDeadlineMs: 10_000, retryPeriodMs: 2_000 } as const
+const electionDefaults = { leaseDurationMs: 15_000, renewDeadlineMs: 10_000, retryPeriodMs: 2_000 } as const
 
 const encoder = new TextEncoder()
-const decoder = new TextDecoder()
 const backOffBaseMs = 20
 const jitterFactor = 1.2 // As in client-go, a candidate's retry period is extended by up to this multiple of the period.
 
@@ -45,7 +49,8 @@ export class LeaderElector {
   readonly #options: LeaderElectorOptions & typeof electionDefaults
   #campaignFlow: FlowHandle | undefined
   #leading = false
-  #leadsUntilMs = 0
+  /** True once the Lease of an earlier incarnation may be taken. */
+  #hasOutlivedPredecessor: boolean
   /** `atMs` is when this version of the lease was first observed, on the real clock. */
   #observedLease: { readonly lease: Lease; readonly atMs: number } | undefined
   #observedLeader = ''
@@ -59,11 +64,12 @@ export class LeaderElector {
     this.#ctx = ctx
     this.#client = client
     this.#options = resolved
+    this.#hasOutlivedPredecessor = !options.candidate.isRestart
   }
 
-  /** True only while it is safe to act as the leader. Once it turns false, it stays false until `onStartedLeading`. */
+  /** Whether this candidate believes that it leads. */
   get leading(): boolean {
-    return this.#leading && this.#ctx.nowMs < this.#leadsUntilMs
+    return this.#leading
   }
 
   get leader(): string {
@@ -88,99 +94,96 @@ export class LeaderElector {
   }
 
   *#campaign(): Flow<void> {
-    const { retryPeriodMs, renewDeadlineMs, onStartedLeading, onStoppedLeading } = this.#options
-    const backOff = new BackOff({ baseMs: backOffBaseMs, maxMs: retryPeriodMs }, this.#ctx.random)
-    while (!(yield* this.#acquireOrRenew(renewDeadlineMs))) {
-      const expiryMs = this.#expiresInMs()
-      if (expiryMs <= 0) {
-        // The lease is free but could not be acquired. Retry soon, because its namespace may not exist yet while the cluster starts.
-        yield { step: 'sleep', clock: 'real', delayMs: backOff.nextMs() }
-        continue
-      }
-      backOff.reset()
-      yield* this.#waitForRelease(Math.min(expiryMs, retryPeriodMs * (1 + jitterFactor * this.#ctx.random())))
-    }
+    const { retryPeriodMs, candidate, onStartedLeading, onStoppedLeading } = this.#options
+    yield* this.#acquire()
     this.#leading = true
     onStartedLeading(this.#isFailover)
-    let reason = 'the lease was not renewed in time'
-    // Like the deadline, the retry period counts from the start of an attempt, so a slow attempt is followed by the
-    // next one immediately.
-    for (let lastAttemptMs = this.#leadsUntilMs - renewDeadlineMs; ; ) {
-      const nextMs = Math.min(lastAttemptMs + retryPeriodMs, this.#leadsUntilMs)
-      yield { step: 'sleep', clock: 'real', delayMs: Math.max(0, nextMs - this.#ctx.nowMs) }
-      lastAttemptMs = this.#ctx.nowMs
-      if (lastAttemptMs >= this.#leadsUntilMs) break
-      yield* this.#renew()
-      if (this.leader !== this.#options.identity) {
-        reason = `${this.leader} holds the lease`
-        break
-      }
-    }
+    do yield* sleep('real', retryPeriodMs)
+    while (yield* this.#renewBeforeDeadline())
     this.#leading = false
     // Clear the handle first, because the `onStoppedLeading` callback may start a new campaign.
     this.#campaignFlow = undefined
-    onStoppedLeading(reason)
+    const isTaken = this.leader !== '' && this.leader !== candidate.identity
+    onStoppedLeading(isTaken ? `${this.leader} holds the lease` : 'the lease was not renewed in time')
+  }
+
+  *#acquire(): Flow<void> {
+    const { retryPeriodMs, renewDeadlineMs, leaseDurationMs, restartWaitMs = leaseDurationMs, candidate } = this.#options
+    const backOff = new BackOff({ baseMs: backOffBaseMs, maxMs: retryPeriodMs }, this.#ctx.random)
+    while (!(yield* this.#acquireOrRenew(this.#ctx.nowMs + renewDeadlineMs))) {
+      if (!this.#isHeldByOther()) {
+        // The lease is free but could not be acquired. Retry soon, because its namespace may not exist yet while the cluster starts.
+        yield* sleep('real', backOff.nextMs())
+      } else if (candidate.isOwn(this.leader)) {
+        // The earlier incarnation is known to be dead, so it is safe to let `settled()` and `clock advance` pass this time.
+        yield* delay(restartWaitMs)
+        this.#hasOutlivedPredecessor = true
+      } else {
+        backOff.reset()
+        yield* sleep('real', Math.min(this.#expiresInMs(), retryPeriodMs * (1 + jitterFactor * this.#ctx.random())))
+      }
+    }
+  }
+
+  /** As in client-go, the deadline counts from the first attempt, and the leader keeps trying even if another candidate holds the lease. */
+  *#renewBeforeDeadline(): Flow<boolean> {
+    const { retryPeriodMs, renewDeadlineMs } = this.#options
+    const deadlineMs = this.#ctx.nowMs + renewDeadlineMs
+    while (this.#ctx.nowMs < deadlineMs) {
+      const nextAttemptMs = Math.min(this.#ctx.nowMs + retryPeriodMs, deadlineMs)
+      if (yield* this.#renew(deadlineMs)) return true
+      yield* sleep('real', Math.max(0, nextAttemptMs - this.#ctx.nowMs))
+    }
+    return false
   }
 
   /** As in client-go, the leader optimistically updates its cached copy of the lease, and reads the lease only if that write fails. */
-  *#renew(): Flow<void> {
-    const startedMs = this.#ctx.nowMs
-    if (yield* this.#write(this.#observedLease?.lease, startedMs, this.#leadsUntilMs - startedMs)) return
-    const remainingMs = this.#leadsUntilMs - this.#ctx.nowMs
-    if (remainingMs > 0) yield* this.#acquireOrRenew(remainingMs)
+  *#renew(deadlineMs: number): Flow<boolean> {
+    const isHolder = this.leader === this.#options.candidate.identity
+    if (isHolder && (yield* this.#write(this.#observedLease?.lease, deadlineMs))) return true
+    return yield* this.#acquireOrRenew(deadlineMs)
   }
 
-  /**
-   * Makes one attempt. Returns true if this candidate holds the lease. It may then lead for `renewDeadlineMs` from the
-   * start of the attempt.
-   */
-  *#acquireOrRenew(timeoutMs: number): Flow<boolean> {
-    const { identity, namespace, name } = this.#options
-    const startedMs = this.#ctx.nowMs
-    const read = yield* this.#client.get(resources.leases, { namespace, name }, { timeoutMs })
-    const remainingMs = startedMs + timeoutMs - this.#ctx.nowMs
-    if (remainingMs <= 0) return false
+  /** Makes one attempt. Returns true if this candidate holds the lease. */
+  *#acquireOrRenew(deadlineMs: number): Flow<boolean> {
+    const { namespace, name } = this.#options
+    if (this.#ctx.nowMs >= deadlineMs) return false
+    const read = yield* this.#client.get(resources.leases, { namespace, name }, this.#callOptions(deadlineMs))
     if (read.ok) {
       this.#observe(read.value)
-      const old = read.value.spec ?? {}
-      // A lease that still has our identity from an earlier incarnation is renewed without counting a transition, as in client-go.
-      if (old.holderIdentity !== identity && this.#isHeldByOther(old)) return false
+      if (this.#isHeldByOther()) return false
     } else if (read.error.reason !== 'NotFound') {
       this.#ctx.log('lease not read', { name, reason: read.error.reason, message: read.error.message })
       return false
     }
     if (!this.#leading) this.#isFailover = read.ok
-    return yield* this.#write(read.ok ? read.value : undefined, startedMs, remainingMs)
+    return yield* this.#write(read.ok ? read.value : undefined, deadlineMs)
+  }
+
+  /** As in client-go, a request gets half of the renew deadline, so that there is time to try another API server. */
+  #callOptions(deadlineMs: number): { readonly timeoutMs: number } {
+    return { timeoutMs: Math.min(this.#options.renewDeadlineMs / 2, deadlineMs - this.#ctx.nowMs) }
   }
 
   /** Writes our identity to the lease if it is unchanged since `old` was read. Creates the lease if `old` is undefined. */
-  *#write(old: Lease | undefined, startedMs: number, timeoutMs: number): Flow<boolean> {
-    const { renewDeadlineMs, namespace, name } = this.#options
+  *#write(old: Lease | undefined, deadlineMs: number): Flow<boolean> {
+    const { namespace, name } = this.#options
+    if (this.#ctx.nowMs >= deadlineMs) return false
+    const options = this.#callOptions(deadlineMs)
+    const spec = { ...old?.spec, ...this.#buildLeaseSpec(old && (old.spec ?? {})) }
     const written =
       old === undefined
-        ? yield* this.#client.create(
-            resources.leases,
-            { metadata: { namespace, name }, spec: this.#buildLeaseSpec(undefined) },
-            { timeoutMs }
-          )
-        : yield* this.#client.update(
-            resources.leases,
-            { ...old, spec: { ...old.spec, ...this.#buildLeaseSpec(old.spec ?? {}) } },
-            { timeoutMs }
-          )
-    if (!written.ok) {
-      this.#ctx.log('lease not written', { name, reason: written.error.reason, message: written.error.message })
-      return false
-    }
-    this.#observe(written.value)
-    // A busy thread can see the response after the deadline. The leader may have skipped work meanwhile, so it must step down.
-    if (this.#leading && !this.leading) return false
-    this.#leadsUntilMs = startedMs + renewDeadlineMs
-    return this.#leadsUntilMs > this.#ctx.nowMs
+        ? yield* this.#client.create(resources.leases, { metadata: { namespace, name }, spec }, options)
+        : yield* this.#client.update(resources.leases, { ...old, spec }, options)
+    if (written.ok) this.#observe(written.value)
+    else this.#ctx.log('lease not written', { name, reason: written.error.reason, message: written.error.message })
+    return written.ok
   }
 
-  #isHeldByOther(spec: LeaseSpec): boolean {
-    return spec.holderIdentity !== undefined && spec.holderIdentity !== '' && this.#expiresInMs() > 0
+  #isHeldByOther(): boolean {
+    const { candidate } = this.#options
+    if (this.leader === '' || this.leader === candidate.identity) return false
+    return candidate.isOwn(this.leader) ? !this.#hasOutlivedPredecessor : this.#expiresInMs() > 0
   }
 
   #expiresInMs(): number {
@@ -189,7 +192,8 @@ export class LeaderElector {
   }
 
   #buildLeaseSpec(old: LeaseSpec | undefined): LeaseSpec {
-    const { identity, leaseDurationMs } = this.#options
+    const { leaseDurationMs } = this.#options
+    const { identity } = this.#options.candidate
     const now = formatMicroTime(this.#ctx.clusterMs)
     const isHolder = old?.holderIdentity === identity
     return {
@@ -210,35 +214,6 @@ export class LeaderElector {
     this.#options.onNewLeader?.(leader)
   }
 
-  /** Waits for `delayMs`, but returns early if the lease is released or deleted. client-go only polls. */
-  *#waitForRelease(delayMs: number): Flow<void> {
-    const { name } = this.#options
-    const untilMs = this.#ctx.nowMs + delayMs
-    const revision = this.#observedLease?.lease.metadata.resourceVersion
-    const source = revision === undefined ? undefined : yield* this.#openWatch(revision, delayMs)
-    try {
-      for (let remainingMs = untilMs - this.#ctx.nowMs; remainingMs > 0; remainingMs = untilMs - this.#ctx.nowMs) {
-        const batch: { kind: string; items?: readonly Uint8Array[] } =
-          source === undefined ? yield { step: 'sleep', clock: 'real', delayMs: remainingMs } : yield* source.next(remainingMs)
-        if (source === undefined) return
-        if (batch.kind === 'items') {
-          if (batch.items?.some(item => isLeaseReleased(item, name)) === true) return
-        } else if (batch.kind !== 'idle') {
-          yield { step: 'sleep', clock: 'real', delayMs: Math.max(0, untilMs - this.#ctx.nowMs) }
-        }
-      }
-    } finally {
-      source?.close()
-    }
-  }
-
-  *#openWatch(resourceVersion: string, timeoutMs: number): Flow<Source<Uint8Array> | undefined> {
-    const { namespace, name } = this.#options
-    const fieldSelector = `metadata.name=${name}`
-    const opened = yield* this.#client.watch(resources.leases, { namespace, fieldSelector, resourceVersion, timeoutMs })
-    return opened.ok ? opened.value.source : undefined
-  }
-
   // This uses `tell` rather than `ask`, because a stopping actor exits before the reply arrives, and a cancelled
   // request might not be carried out.
   #release(): void {
@@ -251,16 +226,4 @@ export class LeaderElector {
     const body = encoder.encode(JSON.stringify({ ...lease, spec }))
     this.#ctx.tell(this.#client.apiserver, 'request', { method: 'PUT', path: resourcePath(resources.leases, lease.metadata), body })
   }
-}
-
-/** Returns whether any of these watch events shows that the lease was deleted or has no holder. */
-function isLeaseReleased(item: Uint8Array, name: string): boolean {
-  return decoder
-    .decode(item)
-    .split('\n')
-    .some(line => {
-      if (line === '') return false
-      const { type, object } = JSON.parse(line) as { type: string; object: Lease }
-      return object.metadata?.name === name && (type === 'DELETED' || (object.spec?.holderIdentity ?? '') === '')
-    })
 }

@@ -11,8 +11,6 @@ interface SupervisorHooks {
   spawn(address: string, definition: ControllerDefinition): void
 }
 
-type ControllerPredicate = (definition: ControllerDefinition) => boolean
-
 const restartLimits = { baseMs: 100, maxMs: 30_000 }
 
 export class ControllerSupervisor {
@@ -38,10 +36,6 @@ export class ControllerSupervisor {
 
   addressOf({ name }: ControllerDefinition): string {
     return `${machineOf(this.#ctx.self)}/${name}`
-  }
-
-  hasRunning(matches: ControllerPredicate): boolean {
-    return [...this.#running.values()].some(matches)
   }
 
   /** Returns the addresses of the controllers that are held down or waiting for a restart. */
@@ -85,13 +79,7 @@ export class ControllerSupervisor {
     }
   }
 
-  /** Marks the matching controllers as no longer desired, and resets the back-off of every controller. */
-  reset(matches: ControllerPredicate): void {
-    this.#backOffsByName.clear()
-    for (const definition of this.#desired) if (matches(definition)) this.#desired.delete(definition)
-  }
-
-  stop(reason: string, matches: ControllerPredicate = () => true): void {
-    for (const [address, definition] of this.#running) if (matches(definition)) this.#ctx.stopActor(address, reason)
+  stop(reason: string): void {
+    for (const address of this.#running.keys()) this.#ctx.stopActor(address, reason)
   }
 }

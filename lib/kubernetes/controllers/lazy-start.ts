@@ -58,17 +58,6 @@ export class LazyControllerStarter {
     this.#discoveryFlow = this.#ctx.run(this.#discoverAfterStartup())
   }
 
-  stop(): void {
-    for (const { informer } of this.#watches.values()) informer.stop()
-    for (const flow of this.#delayed.values()) flow.cancel()
-    this.#discoveryFlow?.cancel()
-    this.#watches.clear()
-    this.#delayed.clear()
-    this.#triggered.clear()
-    this.#hasDiscovered = false
-    this.#discoveryState = 'asleep'
-  }
-
   /** Records that a controller was started for another reason, so its triggers no longer need to be watched. */
   markStarted(definition: ControllerDefinition): void {
     this.#triggered.add(definition)

@@ -1,11 +1,11 @@
 // Ties the controllers to the controller manager's leader election, and publishes the manager's status.
 //
-// While the manager holds the Lease, each controller starts when it is first needed (lazy-start.ts). When the manager
-// loses the Lease, it stops the controllers that need it, and campaigns again only after all of them have ended.
+// While the manager holds the Lease, each controller starts when it is first needed (lazy-start.ts). Like upstream's process,
+// the manager stops if it loses the Lease, and its supervisor restarts it.
 
 import type { Context, Delay } from '../../runtime/actor/index.js'
-import { ApiClient, type ApiRef, electionDefaults, LeaderElector } from '../client/index.js'
-import { electionIdentityOf, isHeldByOtherMember } from '../names/index.js'
+import { ApiClient, type ApiRef, type ElectionTiming, LeaderElector } from '../client/index.js'
+import { type CandidateStart, candidateOf, isHeldByOtherMember } from '../names/index.js'
 import type { ControllerDefinition } from './controller-framework.js'
 import { ControllerSupervisor } from './controller-supervisor.js'
 import type { ControllerSelection } from './controllers-flag.js'
@@ -13,16 +13,14 @@ import { type EnabledControllers, findEnabledControllers } from './enabled-contr
 import { LazyControllerStarter } from './lazy-start.js'
 import type { ControllerOptions } from './options.js'
 
-export interface ControllerManagerConfig {
+export interface ControllerManagerConfig extends CandidateStart {
   readonly apiservers: readonly ApiRef[]
   readonly options?: Partial<ControllerOptions>
   /** If set, each controller runs in its own thread, which is named after the controller's address. */
   readonly controllerThreads?: 'each'
   /** The addresses of the controllers that an injected fault keeps stopped. The cluster's supervisor sets this. */
   readonly keptDown?: readonly string[]
-  /** Identifies the process when several processes form one cluster. */
-  readonly startId?: string
-  readonly election?: { readonly leaseDurationMs: number; readonly renewDeadlineMs: number; readonly retryPeriodMs: number }
+  readonly election?: ElectionTiming
 }
 
 type SpawnController = (address: string, name: string, options: { readonly thread: string } | undefined) => void
@@ -57,13 +55,12 @@ export class LeaderElectedControllers {
       this.#supervisor.start(definition)
     )
     this.#elector = new LeaderElector(ctx, client, {
-      ...electionDefaults,
       ...config.election,
       namespace: 'kube-system',
       name: 'kube-controller-manager',
-      identity: electionIdentityOf(ctx.self, config.startId),
+      candidate: candidateOf(ctx.self, config),
       onStartedLeading: isFailover => this.#handleStartedLeading(isFailover),
-      onStoppedLeading: reason => this.#handleStoppedLeading(reason),
+      onStoppedLeading: reason => ctx.stop(`leadership lost: ${reason}`),
       onNewLeader: leader => this.#handleObservedLeader(leader)
     })
   }
@@ -105,7 +102,6 @@ export class LeaderElectedControllers {
     this.#ctx.log('controller ended', { controller: definition.name, reason })
     this.#publishStatus()
     if (this.#mayRun(definition)) this.#ctx.run(this.#supervisor.restartAfterBackOff(definition))
-    else this.#campaignIfAllStopped()
   }
 
   closeUnusedWatches(): void {
@@ -130,19 +126,6 @@ export class LeaderElectedControllers {
     this.#ctx.log('started leading')
     this.#publishStatus()
     this.#lazyStart.start(isFailover)
-  }
-
-  #handleStoppedLeading(reason: string): void {
-    this.#ctx.log('stopped leading', { reason })
-    this.#lazyStart.stop()
-    this.#supervisor.reset(this.#enabled.needsLease)
-    this.#publishStatus()
-    this.#supervisor.stop('leadership lost', this.#enabled.needsLease)
-    this.#campaignIfAllStopped()
-  }
-
-  #campaignIfAllStopped(): void {
-    if (!this.#supervisor.hasRunning(this.#enabled.needsLease)) this.#elector.start()
   }
 
   #handleObservedLeader(leader: string): void {

@@ -187,7 +187,7 @@ export {
 export { dnsActor, dnsReplacedAnnotation, dnsSliceManager, dnsUser } from './dns-server-names.js'
 export { providedNodeIpAnnotation, uninitializedTaint } from './external-cloud-provider.js'
 export { type KabukiPlural, kabukiGroup, kabukiGroupVersion, kabukiResourceNames } from './kabuki-api-group.js'
-export { electionIdentityOf, isHeldByOtherMember, memberName, memberOf } from './member-machine-names.js'
+export { type Candidate, type CandidateStart, candidateOf, isHeldByOtherMember, memberName, memberOf } from './member-machine-names.js'
 export { clusterDnsIndex, defaultServiceCidrName, serviceRangeFinalizer, serviceRangeReady } from './reserved-service-addresses.js'
 
 /** The provisioner of the StorageClass `faulty`. */

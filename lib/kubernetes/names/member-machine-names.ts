@@ -1,7 +1,7 @@
 // Several kabuki processes that share one etcd form one cluster. Each of these members has a number, which prefixes the
 // names of its machines.
 //
-// This makes an actor's address, which is also its identity in a Lease, unique in the whole cluster. Member 0 uses the
+// This makes an actor's address, with which its identity in a Lease begins, unique in the whole cluster. Member 0 uses the
 // same names as a standalone cluster.
 
 /** Prefixes a machine name with its member, so that `worker-1` of member 2 becomes `m2-worker-1`. */
@@ -14,10 +14,27 @@ export const memberOf = (name: string): number => Number(/^m([1-9])-(?:control|w
 export const isHeldByOtherMember = (holder: unknown, address: string): boolean =>
   typeof holder === 'string' && holder !== '' && memberOf(holder) !== memberOf(address)
 
-/**
- * Returns a candidate's identity. All incarnations of an actor share it because only one exists at a time, so a
- * restarted actor need not wait for the Lease to expire. Processes have no such guarantee, so each appends its
- * `startId`, as upstream's components append a UUID to their hostname.
- */
-export const electionIdentityOf = (address: string, startId: string | undefined): string =>
-  startId === undefined ? address : `${address}_${startId}`
+export interface CandidateStart {
+  /** Identifies the process when several processes form one cluster. */
+  readonly startId?: string
+  /** How often the actor has been restarted since its process started. Its supervisor sets this. */
+  readonly restarts?: number
+}
+
+export interface Candidate {
+  readonly identity: string
+  /** Returns whether a Lease's holder is this candidate, or an earlier incarnation of it. */
+  isOwn(holder: string): boolean
+  /** If false, an earlier incarnation ended with the whole cluster, and its Lease need not be waited for. */
+  readonly isRestart: boolean
+}
+
+/** Each restart gets a new identity, as upstream's components append a new UUID to their hostname. */
+export function candidateOf(address: string, { startId, restarts = 0 }: CandidateStart): Candidate {
+  const first = startId === undefined ? address : `${address}_${startId}`
+  return {
+    identity: restarts === 0 ? first : `${first}_${restarts}`,
+    isOwn: holder => holder === first || holder.startsWith(`${first}_`),
+    isRestart: restarts > 0
+  }
+}

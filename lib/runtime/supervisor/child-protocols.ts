@@ -8,6 +8,8 @@ export interface ChildSpec {
   readonly thread: string
   /** If set, the child does not start until its supervisor receives `need`. */
   readonly onDemand?: true
+  /** If set, each restart gets its number in the argument `restarts`. */
+  readonly countsRestarts?: true
 }
 
 export interface ChildStatus {

@@ -138,10 +138,14 @@ export class Child {
   }
 
   #argsWith(faults: unknown, boot: BootMode | undefined): unknown {
-    const { args } = this.#spec
-    const keptDown = this.#heldNested
-    if (keptDown.length === 0 && faults === undefined && boot === undefined) return args
-    return { ...(args as object), ...(keptDown.length > 0 && { keptDown }), ...(faults !== undefined && { faults }), ...(boot && { boot }) }
+    const { args, countsRestarts } = this.#spec
+    const added = {
+      ...(this.#heldNested.length > 0 && { keptDown: this.#heldNested }),
+      ...(faults !== undefined && { faults }),
+      ...(boot && { boot }),
+      ...(countsRestarts && this.#restarts > 0 && { restarts: this.#restarts })
+    }
+    return Object.keys(added).length === 0 ? args : { ...(args as object), ...added }
   }
 
   /** Repeats a request until it succeeds or the child dies. Requests can fail while the child is starting or paused. */

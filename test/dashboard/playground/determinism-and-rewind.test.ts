@@ -119,9 +119,9 @@ t.test('a leader that loses power goes silent, and is replaced only after an ele
 t.test('a controller killed with stayDown stays down when the controller manager restarts', async t => {
   const { playground, history } = newPlayground()
   const target = 'control-0/deployment-controller'
-  const performAndRun = action => {
+  const performAndRun = (action, seconds = 3) => {
     const { value } = playground.perform(action)
-    playground.run(playground.nowUs + 3 * second)
+    playground.run(playground.nowUs + seconds * second)
     return { ...value, pods: readyPods(history).length }
   }
   playground.run(upUs)
@@ -134,7 +134,8 @@ t.test('a controller killed with stayDown stays down when the controller manager
   ]) {
     const { pods } = performAndRun({ action: 'kill', targets: [target], stayDown: true })
     t.equal(performAndRun({ action: 'apply', text: webManifest.replace('replicas: 4', `replicas: ${replicas}`) }).pods, pods)
-    t.equal(performAndRun({ action: 'kill', targets: ['control-0/controller-manager'] }).pods, pods)
+    // The restarted manager waits for its old Lease.
+    t.equal(performAndRun({ action: 'kill', targets: ['control-0/controller-manager'] }, 18).pods, pods)
     t.equal(performAndRun(end).pods, replicas, JSON.stringify(end))
   }
 })

@@ -271,10 +271,10 @@ t.test('the event feed of a simulated cluster reports an election, a Deployment 
   const script = [
     { atUs: 2 * second, deed: { action: 'apply', text: webManifest } },
     { atUs: 5 * second, deed: { action: 'kill', targets: ['control-0'], power: true } },
-    { atUs: 15 * second, deed: { action: 'kill', targets: ['worker-1'], stayDown: true } },
-    { atUs: 25 * second, deed: { action: 'resume', targets: ['worker-1'] } }
+    { atUs: 25 * second, deed: { action: 'kill', targets: ['worker-1'], stayDown: true } },
+    { atUs: 35 * second, deed: { action: 'resume', targets: ['worker-1'] } }
   ]
-  new Playground({ cast: playgroundActors, seed: 7, script, record }).run(35 * second)
+  new Playground({ cast: playgroundActors, seed: 7, script, record }).run(45 * second)
   const texts = story.sentences().map(({ text, after }) => `${text} ${after}`)
   const expected = [
     /^3 stores start/,

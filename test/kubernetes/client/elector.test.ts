@@ -2,6 +2,7 @@ import '../../slow.js'
 import t from 'tap'
 import { ApiClient, type ApiRef, LeaderElector, resources } from '../../../lib/kubernetes/client/index.js'
 import type { Lease } from '../../../lib/kubernetes/kinds/index.js'
+import { candidateOf } from '../../../lib/kubernetes/names/index.js'
 import type { Actor } from '../../../lib/runtime/actor/index.js'
 import { injectChange, World } from '../../../lib/runtime/sim/index.js'
 import { integerBelow } from '../../../lib/runtime/std/index.js'
@@ -30,7 +31,7 @@ function candidate(candidates: Map<string, Candidate>): Actor<EmptyProtocol, voi
       const elector: LeaderElector = new LeaderElector(ctx, client, {
         namespace: 'kube-system',
         name: 'prize',
-        identity: `${ctx.self}_${ctx.incarnation}`,
+        candidate: candidateOf(ctx.self, { restarts: ctx.incarnation }),
         onStartedLeading: () => {
           ctx.log('started')
           candidates.get(ctx.self).terms++
@@ -102,7 +103,7 @@ t.test('creating the Lease is retried quickly at first, and then with backoff', 
   t.ok(tries > 5 && tries < 20, `the retries back off (${tries} attempts in 20 s)`)
 })
 
-t.test('a released Lease is taken over immediately, but that of a dead leader only after it expires', async t => {
+t.test('a released Lease is taken over at the next attempt, but that of a dead leader only after it expires', async t => {
   const { world, history, addresses, leaders } = startElection(2, 2)
   world.runUntil(() => leaders().length === 1, 500)
   world.run(5000)
@@ -111,7 +112,10 @@ t.test('a released Lease is taken over immediately, but that of a dead leader on
   world.stop(first, 'test')
   const stoppedMs = world.nowMs
   t.ok(world.runUntil(() => leaders().includes(other), stoppedMs + 5000))
-  t.ok(world.nowMs - stoppedMs < 50, `a clean handover takes less than 50 ms (actual: ${world.nowMs - stoppedMs} ms)`)
+  t.ok(
+    world.nowMs - stoppedMs < 4_500,
+    `a clean handover takes at most one retry period with jitter (actual: ${world.nowMs - stoppedMs} ms)`
+  )
   t.equal(
     history.all<Lease>(resources.leases)[0]?.spec?.leaseTransitions,
     1,
@@ -136,7 +140,7 @@ t.test('a leader that cannot renew stops leading before anyone else may start', 
   const outageStartMs = world.nowMs
   t.ok(world.runUntil(() => leaders().length === 0, outageStartMs + 60_000))
   const lostMs = world.nowMs - outageStartMs
-  t.ok(lostMs >= 7_900 && lostMs <= 10_100, `the leader steps down at renewDeadline after its last renewal (${lostMs} ms)`)
+  t.ok(lostMs >= 9_900 && lostMs <= 12_100, `the leader steps down at renewDeadline after its first failed attempt (${lostMs} ms)`)
   world.restart(() => true)
   t.ok(world.runUntil(() => leaders().length === 1, world.nowMs + 60_000))
   t.ok(first)
@@ -155,37 +159,45 @@ t.test('a leader keeps its Lease while each response takes less than half of the
   t.strictSame(new Set(history.requests.map(line => line.split(' ')[0])), new Set(['PUT']), 'the leader renews without reading the Lease')
 })
 
-t.test('a renewal that is confirmed after the deadline ends the leadership', async t => {
-  const { world, history, living, addresses, leaders } = startElection(1, 1)
-  const [thread] = addresses
+t.test('a leader that was paused past its Lease works beside its successor until its renew deadline', async t => {
+  const { world, leaders } = startElection(1, 2)
   world.runUntil(() => leaders().length === 1, 500)
-  const writes = history.events.length
-  world.runUntil(() => history.events.length > writes, 5_000)
+  world.run(5000)
+  const [thread] = leaders()
   injectChange(world, { fault: 'pauseThread', thread })
-  world.run(world.nowMs + 9_000)
-  // A real thread that has fallen behind handles the response before the request's timeout.
-  world.interceptor = {
-    shouldFireTimers() {
-      world.interceptor = undefined
-      return false
-    }
-  }
+  world.run(world.nowMs + 30_000)
   injectChange(world, { fault: 'resumeThread', thread })
-  world.run(world.nowMs + 5_000)
-  t.strictSame([living.get(thread).terms, leaders()], [2, [thread]])
+  world.run(world.nowMs + 9_500)
+  t.equal(leaders().length, 2)
+  world.run(world.nowMs + 1_000)
+  t.equal(leaders().length, 1)
+  t.not(leaders()[0], thread)
 })
 
-t.test('there are never two leaders while candidates and servers are killed, restarted or paused', async t => {
+t.test('a leader without a rival keeps its Lease through a long pause', async t => {
+  const { world, living, addresses, leaders } = startElection(1, 1)
+  const [thread] = addresses
+  world.run(5000)
+  injectChange(world, { fault: 'pauseThread', thread })
+  world.run(world.nowMs + 60_000)
+  injectChange(world, { fault: 'resumeThread', thread })
+  world.run(world.nowMs + 20_000)
+  t.strictSame([living.get(thread).terms, leaders()], [1, [thread]])
+})
+
+t.test('two running candidates lead at once only briefly, and only after a late response', async t => {
   for (let seed = 100; seed < 115; seed++) {
     const { world, addresses, leaders } = startElection(seed, 3)
     const { random } = world
+    const pausesServers = seed % 2 === 0
     // The clocks drift by up to 5%. A Lease cannot guarantee a single leader if one clock runs 50% faster than another.
     for (const address of addresses)
       injectChange(world, { fault: 'drift', machine: address.split('/')[0] as string, rate: 0.95 + random() / 10 })
     for (let ms = 1000; ms < 300_000; ms += 2000 + integerBelow(random, 8000)) {
       const victim = (random() < 0.3 ? apiservers : addresses)[integerBelow(random, 2)] as string
       const durationMs = integerBelow(random, 30_000)
-      const kind = integerBelow(random, 3)
+      const mayPause = pausesServers && !addresses.includes(victim)
+      const kind = mayPause ? integerBelow(random, 3) : 2 * integerBelow(random, 2)
       world.at(ms, () => {
         if (kind === 0) world.killThread(victim)
         else if (kind === 1) injectChange(world, { fault: 'pauseThread', thread: victim })
@@ -196,15 +208,18 @@ t.test('there are never two leaders while candidates and servers are killed, res
         else world.restart(() => true)
       })
     }
-    let simultaneousLeaders: string[] | undefined
+    let overlapSinceMs: number | undefined
+    let overlapMsMax = 0
     let stepsWithLeader = 0
     world.runUntil(() => {
-      const currentLeaders = leaders()
-      if (currentLeaders.length > 0) stepsWithLeader++
-      if (currentLeaders.length > 1) simultaneousLeaders = currentLeaders
-      return simultaneousLeaders !== undefined
+      const { length } = leaders()
+      if (length > 0) stepsWithLeader++
+      if (overlapSinceMs !== undefined) overlapMsMax = Math.max(overlapMsMax, world.nowMs - overlapSinceMs)
+      overlapSinceMs = length > 1 ? (overlapSinceMs ?? world.nowMs) : undefined
+      return false
     }, 300_000)
-    t.equal(simultaneousLeaders, undefined, `seed ${seed}: there is at most one leader at any time`)
+    // A leader works for 12 s after a response, which can be 5 s late. Its successor waits 15 s. The drift adds up to 1.6 s.
+    t.ok(overlapMsMax <= (pausesServers ? 3_600 : 0), `seed ${seed}: two candidates led for ${overlapMsMax} ms`)
     for (const machine of world.machines.values()) for (const thread of machine.threads.values()) thread.resume()
     world.restart(() => true)
     t.ok(

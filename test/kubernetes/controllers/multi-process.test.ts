@@ -52,6 +52,8 @@ t.test(
     injectChange(world, { fault: 'pauseActor', actor: 'control-0/controller-manager' })
     cluster.until('the second manager is the leader', () => holderOf(cluster) === 'b/controller-manager')
     injectChange(world, { fault: 'resumeActor', actor: 'control-0/controller-manager' })
+    cluster.until('the deposed manager exits', () => !world.isRunning('control-0/controller-manager'))
+    world.restart(() => true)
     t.strictSame(fabricsNotifiedOf('two'), [true, true])
     injectChange(world, { fault: 'crashActor', actor: 'b/controller-manager' })
     cluster.until('the first manager is the leader again', () => holderOf(cluster) === 'control-0/controller-manager')

@@ -307,7 +307,7 @@ t.test('a standby controller manager takes over and finishes the work when the l
   world.stop(`${second}/controller-manager`, 'test')
   cluster.patchDeployment('web', { replicas: 2 })
   const handoverMs = cluster.until('a clean handover', () => cluster.isRolledOut('web'), 60_000)
-  t.ok(handoverMs < 500, `a clean handover takes less than 500 ms (actual: ${handoverMs} ms)`)
+  t.ok(handoverMs < 5000, `a clean handover takes at most one retry period with jitter (actual: ${handoverMs} ms)`)
 })
 
 t.test('Deployments converge to exactly the desired pods after control plane threads are killed', async t => {
