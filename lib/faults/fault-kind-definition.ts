@@ -30,6 +30,8 @@ export interface FaultKind<Name extends string = string, Options = object> {
   readonly options: { readonly [Field in keyof Options]-?: FaultOption }
   /** True for entries such as `heal`, which end other faults. They need no target and have no duration. */
   readonly endsFaults?: true
+  /** Returns whether the fault can only hit a component that is running. It then waits for a controller's manager to lead. */
+  readonly needsRunningComponent?: (fault: { readonly stayDown?: boolean; readonly forMs?: number }) => boolean
   /** True if the fault can affect an external node, whose kubelet runs outside this process, through that node's link to the API. */
   readonly supportsExternalNodes?: true
   /** True if the host counts how often the fault fires. */

@@ -55,3 +55,10 @@ t.test('a fault that targets the leader waits until the old Lease has expired', 
   cluster.inject('kill', 'scheduler:leader')
   t.match(cluster.inject('kill', 'scheduler:leader').done, /^control-0\/scheduler is restarted/)
 })
+
+t.test('a fault that needs a running controller waits until its manager leads again', async t => {
+  const cluster = new Cluster({ nodes: 0, stores: 1 })
+  cluster.inject('kill', 'controller-manager')
+  cluster.wait(1)
+  t.match(cluster.inject('kill', 'deployment-controller').done, /control-0\/deployment-controller/)
+})

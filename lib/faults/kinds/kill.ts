@@ -52,6 +52,7 @@ export const kill: FaultKind<'kill', KillOptions> = {
     const unaffected = hit.pods.filter(pod => !running.has(pod) && pod.hasEnded !== true)
     return podWarnings(unaffected, fault.container === undefined ? 'are not running' : `do not run the container ${fault.container}`)
   },
+  needsRunningComponent: ({ stayDown, forMs }) => stayDown !== true && forMs === undefined,
   staysActive: resolved => isRepeatedPodKill(resolved) || resolved.fault.stayDown === true || downtimeMsOf(resolved.fault) !== undefined,
   heldComponents: ({ hit }) => (hit.parts.length === 0 ? undefined : hit.parts.map(({ name }) => name)),
   addConditions(conditions, resolved) {

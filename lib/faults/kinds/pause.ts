@@ -31,6 +31,7 @@ export const pause: FaultKind<'pause', ContainerFilter> = {
   name: 'pause',
   summary: 'freeze the target, like a hung process',
   targetType: 'part or pod',
+  needsRunningComponent: () => true,
   options: { container },
   rejection: (resolved, topology) =>
     resolved.hit.pods.length === 0

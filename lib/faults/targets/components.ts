@@ -40,6 +40,14 @@ export function resolveComponents(names: readonly string[], topology: FaultTopol
     .map(name => ({ kind: machines.has(name) ? 'machine' : threads.has(name) ? 'thread' : 'actor', name }))
 }
 
+/** Throws if the name is a controller that cannot start yet, because its manager is running but no manager leads. */
+export function checkManagerLeads(name: string, { parts }: FaultTopology): void {
+  const controller = parts.find(({ address, state }) => address === name && state === 'not started')
+  const manager = parts.find(({ address }) => address === controller?.manager)
+  if (manager?.state !== 'running' || parts.some(({ role, leads }) => role === manager.role && leads === true)) return
+  throw new NoLeaderError(manager.role, `${name} is not running, because its manager is not the leader`)
+}
+
 /** Returns whether this is the exact name of a machine, a thread or an actor. */
 export const isExactName = (name: string, { machines, parts }: FaultTopology): boolean =>
   machines.some(machine => machine.name === name) || parts.some(({ address, thread }) => address === name || thread === name)

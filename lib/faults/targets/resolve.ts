@@ -5,7 +5,7 @@ import { integerBelow, seededRandom } from '../../runtime/std/index.js'
 import { type FaultBase, FaultError } from '../fault.js'
 import { type AffectedTargets, type FaultKind, noTargets } from '../fault-kind-definition.js'
 import { formatNames } from '../message-formatting.js'
-import { resolveComponents } from './components.js'
+import { checkManagerLeads, resolveComponents } from './components.js'
 import { reachableLinksOf, targetNamesOf, withExternalNodes } from './external-nodes.js'
 import { isPodKey, podKeyOf, resolvePods, selectionOf } from './pods.js'
 import { isGlob, isLabelTarget, type PodTerm, parseTarget } from './syntax.js'
@@ -15,7 +15,7 @@ import type { FaultTopology, PodInfo, TopologyQuery } from './topology.js'
 export const linksMax = 100_000
 
 type TargetedFault = FaultBase & { readonly oneWay?: boolean; readonly stayDown?: boolean }
-type TargetingRules = Pick<FaultKind, 'targetType' | 'endsFaults' | 'supportsExternalNodes' | 'staysActive'>
+type TargetingRules = Pick<FaultKind, 'targetType' | 'endsFaults' | 'supportsExternalNodes' | 'staysActive' | 'needsRunningComponent'>
 
 export const topologyQueryFor = ({ targets }: FaultBase): TopologyQuery => ({
   pods: targets.some(text => parseTarget(text).of === 'pods'),
@@ -45,6 +45,7 @@ export function resolveTargets(kind: TargetingRules, fault: TargetedFault, local
       outlastsRestart: outlastsRestart(kind, fault),
       machinesOnly: false
     })
+    if (kind.needsRunningComponent?.(fault) === true) for (const { name } of parts) checkManagerLeads(name, topology)
     return { ...noTargets, parts: applyPick(fault, parts, ({ name }) => name) }
   })
 }

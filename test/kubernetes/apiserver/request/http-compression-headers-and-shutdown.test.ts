@@ -76,7 +76,10 @@ t.test('a watch whose client stops reading ends normally, after whole events', a
   const data = { a: 'x'.repeat(400_000) }
   const names = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h']
   for (const name of names) await cluster.post(secrets, { metadata: { name }, data })
-  const lines = Buffer.concat(await watch.toArray()).toString().trim().split('\n')
+  const lines = Buffer.concat(await watch.toArray())
+    .toString()
+    .trim()
+    .split('\n')
   const received = lines.map(line => JSON.parse(line).object.metadata.name)
   t.equal(watch.rstCode, 0)
   t.ok(received.length < names.length, 'the watch has ended early')

@@ -1,0 +1,31 @@
+// Tests that a test need not wait for the Lease of a component that it has killed, and that a new start of the cluster does not either.
+
+import t from 'tap'
+import { startCluster } from '../../lib/index.js'
+
+const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { namespace: 'kube-system', name: 'kube-scheduler' } }
+const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: { containers: [{ name: 'web', image: 'nginx' }] } }
+/** Only skipping can pass a Lease of four minutes within this test's time. */
+const schedulerConfiguration = {
+  apiVersion: 'kubescheduler.config.k8s.io/v1',
+  kind: 'KubeSchedulerConfiguration',
+  leaderElection: { leaseDuration: '4m', renewDeadline: '3m' }
+}
+
+t.test('settled() and a new start of the cluster pass the time of an old Lease', { timeout: 200_000 }, async t => {
+  const folder = t.testdir({ 'scheduler.json': JSON.stringify(schedulerConfiguration) })
+  const options = { nodes: 1, stores: 1, dataDir: `${folder}/data`, flags: ['--scheduler-config', `${folder}/scheduler.json`] }
+  const first = await startCluster(options)
+  t.teardown(() => first.stop())
+  await first.chaos.kill('scheduler')
+  await first.client.apply(pod)
+  await first.settled({ timeoutMs: 120_000 })
+  t.equal((await first.client.until(pod, Boolean)).spec.nodeName, 'worker-1')
+  t.equal((await first.client.until(lease, Boolean)).spec.holderIdentity, 'control-0/scheduler_1')
+
+  await first.chaos.kill('scheduler', { stayDown: true })
+  await first.stop()
+  const second = await startCluster(options)
+  t.teardown(() => second.stop())
+  t.equal((await second.client.until(lease, Boolean)).spec.holderIdentity, 'control-0/scheduler')
+})
