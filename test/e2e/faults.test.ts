@@ -1,7 +1,7 @@
 // Injects kills, pauses, power losses and link faults into machines, threads and actors. The tests check how the
 // cluster actually behaves, and not only what the fault command reports.
 //
-// `npm test` runs the first two tests. KABUKI_LONG=1 runs all of them.
+// `npm run test:slow` runs the first two tests. KABUKI_LONG=1 runs all of them.
 
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -1,7 +1,7 @@
 // Tests that `explore` finds each planted bug without any user-written assertion, and finds nothing in the fixed
 // operators.
 //
-// `npm test` runs one plan of one operator. For every operator, `test:long` runs all plans of the kind that exposes its
+// `npm run test:slow` runs one plan of one operator. For every operator, `test:long` runs all plans of the kind that exposes its
 // bug.
 // - `PLANS='*'` runs every plan, which takes hours.
 // - `ONLY=python` selects tests by their title.

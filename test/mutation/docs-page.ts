@@ -11,7 +11,7 @@ export const renderMutationTestsPage = (): string => `# Mutation tests
 
 <!-- \`npm run docs\` generates this page from test/mutation. -->
 
-A checker that never finds anything may be broken. So the tests plant bugs in kabuki's own code, each modelled on a published one. The simulations must catch every bug, and must find nothing in the unchanged code. \`npm test\` plants a few bugs, and \`npm run test:long -- mutation\` plants all of them.
+A checker that never finds anything may be broken. So the tests plant bugs in kabuki's own code, each modelled on a published one. The simulations must catch every bug, and must find nothing in the unchanged code. \`npm run test:slow\` plants a few bugs, and \`npm run test:long -- mutation\` plants all of them.
 
 A bug is a text replacement that [\`test/mutation/mutated-bundle.ts\`](../../test/mutation/mutated-bundle.ts) applies while it bundles the code into a temporary directory. The replaced text must occur exactly once, so a test fails when the code has changed. To add a bug, add a value to a file in \`test/mutation/mutations\`.
 

@@ -1,7 +1,7 @@
 // Tests that the checkers detect every mutation (a planted bug) within its seed limit, and that the unmodified code
 // passes the same workloads. If a checker, workload or fault stops working, a mutation goes undetected.
 //
-// `npm test` tries a few mutations per runner, and runs the unmodified code with the seeds that detected them.
+// `npm run test:slow` tries a few mutations per runner, and runs the unmodified code with the seeds that detected them.
 // `npm run test:long` (`KABUKI_LONG`) tries all mutations, and runs the unmodified code with more seeds.
 
 import { readFileSync } from 'node:fs'
@@ -21,7 +21,7 @@ const concurrency = 2
 const controlSeeds = { raft: 100, 'request-reply': 20, store: 4, lease: 10, auth: 6, cluster: 1 }
 /** A mutation's seed limit must be at least this multiple of the average number of seeds needed to detect it. */
 const seedsSafetyFactor = 5
-/** The number of mutations that `npm test` tries per runner. A Raft run is cheap, but a cluster run takes about a second. */
+/** The number of mutations that `npm run test:slow` tries per runner. A Raft run is cheap, but a cluster run takes about a second. */
 const sampleSizeByRunner = { raft: 3, 'request-reply': 1, store: 1, lease: 0, auth: 0, cluster: 0 }
 
 /**

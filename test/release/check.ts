@@ -55,6 +55,6 @@ Version ${version}, commit ${revision.commit}, Node ${revision.node}
 ${formatTable(releaseJobs, attempts)}
 
 ${verdicts[result]}${hasOlderPasses ? olderPassesNote : ''}
-Not run here: \`npm test\` on a real Windows PC and on a Mac. Only that covers
+Not run here: the tests on a real Windows PC and on a Mac. Only they cover
 what Wine cannot do: access lists, junctions, UDP and batch file arguments.`)
 process.exitCode = result === 'passed' ? 0 : 1

@@ -1,4 +1,4 @@
-// Runs the rebuilt outages of examples/outages in the simulator. `npm test` runs one for each part of the model.
+// Runs the rebuilt outages of examples/outages in the simulator. `npm run test:slow` runs one for each part of the model.
 
 import '../../slow.js'
 import { readdirSync, readFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-// Runs the update test cases of `npm test` against both servers.
+// Runs the update test cases of the API server’s tests against both servers.
 
 import { runUpdateCase, updateCases } from '../../kubernetes/apiserver/verbs/update-cases.js'
 import type { Request } from '../api-server-client.js'
