@@ -45,12 +45,14 @@ export class SlotReader {
     this.#nowUs = nowUs
     const end = Atomics.load(header, headWord)
     const handled = Atomics.load(header, handledCountWord)
-    const isFirstLap = slots[(end & mask) * slotWords + wordOfOp] === 0
+    const isFirstLap = isInFirstLap(slots)
     const from = isFirst ? (isFirstLap ? 0 : (end - slotsMax) | 0) : this.#slot
     const count = Math.min((end - from) | 0, slotsLimit, isFirstLap ? slotsMax : slotsMax - tornMax)
     const copy = copySlots(slots, (end - count) | 0, count)
-    // Discard the slots that may have been overwritten during the copy.
-    const torn = isFirstLap ? 0 : Math.max(0, Math.min(count, count + tornMax - slotsMax + ((Atomics.load(header, headWord) - end) | 0)))
+    // Discard the slots that may have been overwritten during the copy. The first lap can have ended meanwhile.
+    const hasWrapped = !isInFirstLap(slots)
+    const writtenSince = (Atomics.load(header, headWord) - end) | 0
+    const torn = hasWrapped ? Math.max(0, Math.min(count, count + tornMax - slotsMax + writtenSince)) : 0
     this.#copy = copy
     this.#offset = torn * slotWords
     this.#slot = (end - count + torn) | 0
@@ -131,6 +133,9 @@ export class SlotReader {
     return count
   }
 }
+
+/** No slot has been overwritten as long as the last one is empty. */
+const isInFirstLap = (slots: Int32Array): boolean => slots[mask * slotWords + wordOfOp] === 0
 
 function copySlots(slots: Int32Array, from: number, count: number): Int32Array<ArrayBuffer> {
   const copy = new Int32Array(count * slotWords)

@@ -40,6 +40,8 @@ const whole = 3 * slotsMax
 const cases: readonly { readonly before: number; readonly meanwhile: number; readonly least: number; readonly most: number }[] = [
   { before: 0, meanwhile: 0, least: 0, most: 0 },
   { before: 100, meanwhile: 100, least: 100, most: 100 },
+  // The writer wraps around for the first time during the copy.
+  { before: slotsMax - 1000, meanwhile: 1100, least: slotsMax - 1200, most: slotsMax - 1100 },
   { before: whole, meanwhile: 0, least: slotsMax - 64, most: slotsMax - 64 },
   { before: whole, meanwhile: 1000, least: slotsMax - 1100, most: slotsMax - 1000 },
   { before: whole, meanwhile: slotsMax, least: 0, most: 0 },
