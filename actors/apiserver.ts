@@ -27,7 +27,7 @@ import {
 } from '../lib/kubernetes/apiserver/index.js'
 import { type GateConfig, gatesOf } from '../lib/kubernetes/feature-gates/index.js'
 import { kindsForGates } from '../lib/kubernetes/kinds/index.js'
-import { type Actor, machineOf, type Ref, reject } from '../lib/runtime/actor/index.js'
+import { type Actor, type FlowHandle, machineOf, type Ref, reject } from '../lib/runtime/actor/index.js'
 import type { SupervisorProtocol } from './supervisor.js'
 
 export type ApiserverRef = Ref<ServerProtocol>
@@ -46,6 +46,7 @@ export interface ApiserverArgs
 
 interface ApiserverState {
   readonly server: ApiServer
+  readonly startup: FlowHandle
 }
 
 const rangesDefault: ServiceRanges = { serviceCidrs: ['10.96.0.0/16'], nodePortFirst: 30000, nodePortLast: 32767 }
@@ -66,8 +67,7 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, ApiserverState, Ser
     server.start()
     if (args.faults !== undefined) server.setFaults(args.faults)
     ctx.timer('expiry', 'cluster', expireEveryMs)
-    ctx.run(runApiServerStartup(ctx, server, args))
-    return { server }
+    return { server, startup: ctx.run(runApiServerStartup(ctx, server, args)) }
   },
   on: {
     // API requests, from other actors and from the http port.
@@ -110,6 +110,11 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, ApiserverState, Ser
       return (yield* server.bootstrapForNodes({ nameServer, hasNodes })) ? {} : reject('unavailable', 'it is starting')
     },
     leave: (_ctx, { server }) => server.releaseLease(),
+    sigterm(ctx, { server: { components }, startup }) {
+      startup.cancel()
+      if (!components.shutdown.hasBegun) ctx.run(components.shutdown.run())
+    },
+    withdraw: (_ctx, { server }) => server.withdraw(),
     watches: (_ctx, { server }) => ({ revision: server.components.storage.cache.revision, watches: server.broadcast.watchRequests() }),
     *open(_ctx, { server: { recorder } }) {
       return { requests: recorder === undefined ? [] : yield* recorder.listOpenRequests() }

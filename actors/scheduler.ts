@@ -23,6 +23,7 @@ import {
 } from '../lib/kubernetes/scheduler/index.js'
 import type { Actor } from '../lib/runtime/actor/index.js'
 import { assert } from '../lib/runtime/std/index.js'
+import type { GracefullyStoppable } from './supervisor.js'
 
 export interface SchedulerArgs extends CandidateStart {
   readonly apiservers: readonly ApiRef[]
@@ -35,7 +36,7 @@ export interface SchedulerArgs extends CandidateStart {
   readonly election?: ElectionSettings
 }
 
-export interface SchedulerProtocol {
+export interface SchedulerProtocol extends GracefullyStoppable {
   /** Returns the number of pending pods in each section of the scheduling queue. */
   queued(): Readonly<Record<string, number>>
 }
@@ -75,7 +76,8 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
     return { core, loop, elector, informers }
   },
   on: {
-    queued: (_ctx, { core }) => core.queue.counts()
+    queued: (_ctx, { core }) => core.queue.counts(),
+    sigterm: (ctx, { elector }) => elector.resign(() => ctx.stop('it was stopped'))
   },
   // The timers only wake the actor. The scheduling happens in `settled`, which runs afterwards.
   timers: {

@@ -95,6 +95,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
       return hasLostData ? { term: null } : recovering()
     },
     transferLeadership: (ctx, { member }, { to }) => member?.elections.transferLeadership(ctx, to) ?? recovering(),
+    sigterm: (ctx, { member }) => void ctx.run(shutDown(ctx, member)),
 
     // Snapshots
     snapshotPart: (ctx, { member }, request) => member?.snapshotSender.sendChunk(ctx, request) ?? recovering(),
@@ -221,6 +222,11 @@ function* start(ctx: MemberContext, state: StoreState): Flow<void> {
   for (const timer of ['compact', 'progress', 'corruption'] as const) schedulePeriodic(ctx, config, timer)
   ctx.log('recovered', { term: raft.term, index: stateMachine.appliedIndex, revision: stateMachine.mvcc.revision })
   yield* elections.campaignAtStart(ctx)
+}
+
+function* shutDown(ctx: MemberContext, member: Member | undefined): Flow<void> {
+  if (member !== undefined) yield* member.elections.handOver(ctx)
+  ctx.stop('it was stopped')
 }
 
 /** Shuts down a member that was removed. `committed` is the entry that came with a peer's `removed` message. */

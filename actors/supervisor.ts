@@ -15,7 +15,7 @@ import {
   SupervisedChildren
 } from '../lib/runtime/supervisor/index.js'
 
-export type { BootMode, FaultInjectable, NestedSupervisor, Revisable } from '../lib/runtime/supervisor/index.js'
+export type { BootMode, FaultInjectable, GracefullyStoppable, NestedSupervisor, Revisable } from '../lib/runtime/supervisor/index.js'
 
 export interface SupervisorProtocol {
   children(): readonly ChildStatus[]
@@ -31,6 +31,8 @@ export interface SupervisorProtocol {
   /** Prevents the selected children from being restarted until they are released. */
   hold(target: HoldTarget): void
   release(target: HoldTarget): void
+  /** Shuts a held child down gracefully, and replies once that has begun. A release cuts the shutdown short. */
+  shutDown(child: { readonly address: string }): void
   /** Sets the faults of a `FaultInjectable` child, for its current and later incarnations. Undefined clears them. */
   setFaults(child: { readonly address: string; readonly faults: unknown }): void
   /** Announces that the child's machine is about to go down. The next incarnation gets `boot` in its arguments. */
@@ -74,6 +76,11 @@ export const supervisorOf = (
 
     hold: (_ctx, { children }, target) => children.hold(target),
     release: (_ctx, { children }, target) => children.release(target),
+    shutDown(ctx, { children }, { address }) {
+      const reply = ctx.defer()
+      children.shutDown(address, reply)
+      return reply
+    },
     setFaults: (_ctx, { children }, { address, faults }) => children.setFaults(address, faults),
     setBoot: (_ctx, { children }, { address, boot }) => children.setNextBoot(address, boot),
 

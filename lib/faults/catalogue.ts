@@ -27,11 +27,13 @@ import { resume } from './kinds/resume.js'
 import { shutdown } from './kinds/shutdown.js'
 import { slow } from './kinds/slow.js'
 import { slowDisk } from './kinds/slow-disk.js'
+import { stop } from './kinds/stop.js'
 import { terminate } from './kinds/terminate-cloud-instance.js'
 
 // biome-ignore format: one line each, so that the lines of several branches merge by themselves
 const kinds = [
   kill,
+  stop,
   pause,
   partition,
   cut,

@@ -8,7 +8,8 @@ import type { ComponentInfo } from './targets/topology.js'
 /** An actor's address, thread and owner. The condition of a manager or a parent also applies to the actors that it owns. */
 export type PlacedComponent = Pick<ComponentInfo, 'address' | 'thread' | 'manager' | 'parent'>
 
-export type ComponentEffect = 'isDown' | 'hasNoPower' | 'isPaused'
+/** `exitsByItself` qualifies `isDown`: the actor is not restarted, but it may run until its graceful shutdown has ended. */
+export type ComponentEffect = 'isDown' | 'exitsByItself' | 'hasNoPower' | 'isPaused'
 
 /** The conditions of actors, keyed by address. */
 export type ComponentConditions = Record<string, PlacedComponent & { readonly [Effect in ComponentEffect]?: true }>

@@ -10,6 +10,7 @@ import type { FaultTopology, PodInfo } from './targets/topology.js'
 /** The type of targets that a fault accepts. It determines which lists of its `AffectedTargets` are filled. */
 export type TargetType =
   | 'part' // Machines, threads and actors.
+  | 'component' // Like `'part'`, but the fault rejects a whole machine.
   | 'part or pod'
   | 'part or nothing'
   | 'rule' // The ID of an API rule.
@@ -72,8 +73,10 @@ interface RandomFaultOptions {
   readonly options?: readonly object[]
   /** The fault is generated, and offered by the dashboard, only for machines that run this component. */
   readonly role?: 'store'
-  /** The fault destroys data permanently, so it is generated only if it is requested by name. */
-  readonly isDestructive?: true
+  /** The fault is generated only for actors with these roles. */
+  readonly roles?: readonly string[]
+  /** The fault is generated only if it is requested by name, because it destroys data or would change what released seeds do. */
+  readonly isOptIn?: true
 }
 
 export interface ResolvedFault<Options = object> {

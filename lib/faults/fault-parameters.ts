@@ -46,6 +46,7 @@ const machinesHelp = 'a machine, a role such as store:leader (its machine is hit
 const componentsHelp = 'a machine, a thread, an actor, a role (scheduler, store:leader), a glob or zone/a'
 const parametersByTargetType: Readonly<Record<TargetType, readonly (readonly [name: string, help: string])[]>> = {
   part: [['target', componentsHelp]],
+  component: [['component', 'a store member, apiserver, controller-manager, scheduler, kubelet or kube-proxy, by name, role or glob']],
   'part or pod': [['target', `${componentsHelp}; ${podsHelp}`]],
   machine: [['machine', machinesHelp]],
   'pod or machine': [['target', `${machinesHelp}; ${podsHelp}`]],

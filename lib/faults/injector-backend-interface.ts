@@ -15,6 +15,8 @@ export type HostAction =
       readonly stayDown: boolean
       readonly forMs?: number | undefined
     }
+  /** Begins the graceful shutdown of the target, which the conditions keep down afterwards. */
+  | { readonly act: 'stop'; readonly target: string }
   | PodAction
   /** Corrupts the data that a store member has saved. */
   | { readonly act: 'corrupt'; readonly member: string }

@@ -9,7 +9,7 @@ import type { PendingResult } from '../../lib/runtime/sim/index.js'
 import { clusterActors } from '../../lib/simulation/node/cluster-seed.js'
 import { type ClusterUnderTest, clusterConfig } from './table/cluster-under-test.js'
 import { rows, runTable } from './table/table.js'
-import { components, members, neededMembers, nodes, noTarget, pods } from './table/target-cases.js'
+import { components, members, neededMembers, nodes, noTarget, pods, stoppable } from './table/target-cases.js'
 
 const timeoutMs = 300
 
@@ -58,6 +58,7 @@ function simulatedSubject(): ClusterUnderTest {
 /** A row must cover at least one target from each list. */
 const requiredTargets = {
   part: [[nodes], [components], [neededMembers]],
+  component: [[stoppable]],
   'part or pod': [[nodes], [components], [neededMembers], [pods]],
   machine: [[nodes, neededMembers, members]],
   'pod or machine': [[neededMembers, members]], // Only real containers have faulty volumes.

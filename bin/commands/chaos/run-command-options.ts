@@ -103,7 +103,7 @@ export const define = (command: Command): void =>
     .option('--check', 'send API requests during the run, check the API’s guarantees, and check that your workloads recover')
     .option(
       '--faults <list>',
-      `comma-separated faults to inject: ${catalogueNamesOf(liveFaultKinds).join(', ')}; default: all but terminate`,
+      `comma-separated faults to inject: ${catalogueNamesOf(liveFaultKinds).join(', ')}; default: all but stop and terminate`,
       parseFaultKinds
     )
     .optionsGroup('Manifests and experiments:')

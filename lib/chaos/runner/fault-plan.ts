@@ -59,10 +59,10 @@ const namedVariants: Readonly<Record<string, FaultVariant>> = {
   isolate: { action: 'cut', on: 'machine' }
 }
 
-const defaultVariantOf = ({ name, targetType }: FaultKind<FaultName>): FaultVariant => ({
-  action: name,
-  on: targetType.endsWith('pod') ? 'pod' : targetType.endsWith('nothing') ? 'nothing' : 'machine'
-})
+function defaultVariantOf({ name: action, targetType }: FaultKind<FaultName>): FaultVariant {
+  if (targetType === 'component') return { action, on: 'actor' }
+  return { action, on: targetType.endsWith('pod') ? 'pod' : targetType.endsWith('nothing') ? 'nothing' : 'machine' }
+}
 
 const variants: Readonly<Record<string, FaultVariant>> = {
   ...namedVariants,
@@ -98,9 +98,9 @@ const targetControllers = [
   'serviceaccount-controller'
 ]
 
-/** Whether the named fault can lose data permanently. */
-export const isDestructive = (name: string): boolean =>
-  getOwn(variants, name) !== undefined && faultKindOf(variants[name] as FaultVariant).random?.isDestructive === true
+/** Whether the named fault is generated only on request. */
+export const isOptIn = (name: string): boolean =>
+  getOwn(variants, name) !== undefined && faultKindOf(variants[name] as FaultVariant).random?.isOptIn === true
 
 /** Whether the cluster has a possible target for the named fault. */
 export const hasFaultTarget = (name: string, targets: LiveTargets): boolean =>
@@ -163,8 +163,9 @@ type GeneratedFault = Omit<LiveFault, 'atMs' | 'kind'>
 function generateFault(random: Random, name: string, targets: LiveTargets, forMs: number): GeneratedFault {
   const { action, on, options, isBrief = false } = variants[name] as FaultVariant
   const kind = faultKindOf({ action })
+  const actors = targets.actors.filter(({ actor }) => kind.random?.roles?.includes(actor) !== false)
   const names = [
-    ...pickTargets(random, on, machinesFor(kind, targets), targets),
+    ...pickTargets(random, on, machinesFor(kind, targets), actors),
     ...(kind.extraArgument ? [pick(random, kind.extraArgument.choices)] : [])
   ]
   const randomOptions = pick(random, kind.random?.options ?? [{}])
@@ -198,7 +199,7 @@ function machinesFor({ targetType, random }: FaultKind, { actors, machines }: Li
   return random?.role === undefined ? machines : machinesWithRole(random.role)
 }
 
-function pickTargets(random: Random, on: FaultVariant['on'], machines: readonly string[], { actors }: LiveTargets): string[] {
+function pickTargets(random: Random, on: FaultVariant['on'], machines: readonly string[], actors: readonly LiveActor[]): string[] {
   if (on === 'pod' || on === 'nothing') return []
   if (on === 'actor' || on === 'thread') {
     const role = pick(random, [...new Set(actors.map(({ actor }) => actor))])

@@ -17,7 +17,7 @@ import { callsMin, type Probe, pauseWarnings } from '../probe/index.js'
 import { ChaosRound, convergenceGuarantee } from './checked-fault-round.js'
 import { readAdminCredentials, toolHeaders } from './credentials.js'
 import { LiveFaultInjector } from './fault-injector.js'
-import { hasFaultTarget, isDestructive, type LiveFault, liveFaultKinds, planLiveFaults } from './fault-plan.js'
+import { hasFaultTarget, isOptIn, type LiveFault, liveFaultKinds, planLiveFaults } from './fault-plan.js'
 import { controlsOf, runTask, withHost } from './host.js'
 import { ChaosRunStats } from './run-stats.js'
 import { faultTargetsOf, fetchClusterStatus, type TargetCluster } from './target-cluster.js'
@@ -173,7 +173,7 @@ export class LiveRun {
     const unsupported = faults?.find(name => !hasFaultTarget(name, targets))
     if (unsupported !== undefined)
       throw new Error(`this cluster has no store member or no second node for ${unsupported}: remove it from --faults`)
-    return faults ?? liveFaultKinds.filter(name => hasFaultTarget(name, targets) && !isDestructive(name))
+    return faults ?? liveFaultKinds.filter(name => hasFaultTarget(name, targets) && !isOptIn(name))
   }
 
   async #checkRecovery(health: HealthCheck, client: ExperimentApiClient): Promise<void> {

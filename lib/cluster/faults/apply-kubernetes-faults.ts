@@ -101,6 +101,7 @@ export class ClusterFaultHost extends ThreadsHost {
     switch (act.act) {
       case 'kill':
         return this.#kill(act)
+      case 'stop':
       case 'pause':
         return super.perform(act)
       case 'killPod':

@@ -8,7 +8,7 @@ export const terminate: FaultKind<'terminate'> = {
   summary: 'terminate the cloud instance of a node (needs --zones); the node is deleted',
   targetType: 'node',
   options: {},
-  random: { isDestructive: true },
+  random: { isOptIn: true },
   heldComponents: ({ hit }) => hit.machines,
   addConditions({ parts, gone }, { hit }) {
     addEffect(parts, hit.held, 'isDown')

@@ -86,8 +86,8 @@ export class SimulatedComponentFaults {
 
   #catchLateStarts(): void {
     const world = this.#world
-    for (const { address, manager, isDown } of Object.values(this.#conditions.parts))
-      if (isDown === true && manager === undefined && world.isRunning(address)) world.killActor(address)
+    for (const { address, manager, isDown, exitsByItself } of Object.values(this.#conditions.parts))
+      if (isDown === true && exitsByItself !== true && manager === undefined && world.isRunning(address)) world.killActor(address)
     if (this.#pauses.threads.size + this.#pauses.actors.size > 0) this.#setPauses()
   }
 
@@ -141,6 +141,11 @@ export class SimulatedComponentFaults {
     if (isPaused && needsRunningTarget(action)) return `the paused actors of ${name} restart when their pause ends`
     const downMs = isBooting ? machineStartMs : downtimeMsOf(action)
     return downMs === undefined ? `${name} is restarted by its supervisor` : `${name} restarts in ${downMs / 1000} s`
+  }
+
+  /** Returns the addresses of the target's components. */
+  componentsIn(name: string): string[] {
+    return this.#resolveTarget(name).holdable.map(({ address }) => address)
   }
 
   #boot(components: readonly ComponentInfo[]): void {

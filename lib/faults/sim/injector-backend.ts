@@ -47,6 +47,7 @@ interface Manager {
 /** The part of a supervisor's protocol that is used here. */
 interface Supervisor {
   setBoot(request: NonNullable<ReturnType<typeof bootRequestFor>>): void
+  shutDown(child: { readonly address: string }): void
   setFaults(request: { readonly address: string; readonly faults: unknown }): void
 }
 
@@ -144,6 +145,8 @@ export class SimulatedHost implements FaultHost {
     switch (action.act) {
       case 'kill':
         return this.#components.kill(action)
+      case 'stop':
+        return this.#stop(action.target)
       case 'pause':
         return `${action.target} is paused`
       case 'letGo':
@@ -172,6 +175,15 @@ export class SimulatedHost implements FaultHost {
     for (const { address, actor } of this.#machines.flatMap(({ children }) => children))
       if (actor === 'kubelet')
         this.#options.client.tell(`${rootMachine}/${machineOf(address)}` as Ref<Supervisor>, 'setFaults', { address, faults })
+  }
+
+  #stop(target: string): HostResult<string> {
+    const addresses = this.#components.componentsIn(target)
+    return this.#runFlow(function* () {
+      for (const address of addresses)
+        yield* ask(`${rootMachine}/${machineOf(address)}` as Ref<Supervisor>, replyTimeoutMs, 'shutDown', { address })
+      return `${target} is stopping`
+    })
   }
 
   #terminate(machine: string): string {

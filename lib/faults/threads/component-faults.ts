@@ -5,7 +5,7 @@
 // exception is an actor in a paused thread, which is killed when that thread resumes.
 
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
-import { machineOf } from '../../runtime/actor/index.js'
+import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
 import { type ActorPlacement, mainThread, powerLostReason } from '../../runtime/threads/index.js'
 import {
@@ -24,6 +24,11 @@ import {
 import { type Target, Targets, type ThreadsHostOptions } from './targets.js'
 
 type KillAction = Extract<HostAction, { readonly act: 'kill' }>
+
+/** The part of a supervisor's protocol that replies. */
+interface Supervisor {
+  shutDown(child: { readonly address: string }): void
+}
 
 /** How long a fault waits for a target that is restarting. */
 const startMsMax = 3_000
@@ -207,6 +212,15 @@ export class ComponentFaults {
     // Zero is not reported, because the count covers only the disks of actors and not the volumes of pods.
     const lost = lostBytes > 0 ? `, ${lostBytes} unsaved bytes lost` : ''
     return `killed ${target.kind} ${target.name}${lost}; ${this.#describeRestart(target, action)}`
+  }
+
+  /** Returns once the graceful shutdown has begun. If a component is slow to respond, its supervisor keeps asking it. */
+  async shutDown(name: string): Promise<string> {
+    const { runtime, supervisorOf } = this.#options
+    const begin = ({ address }: ActorPlacement): Promise<unknown> =>
+      runtime.call(supervisorOf(machineOf(address)) as Ref<Supervisor>, startMsMax, 'shutDown', { address })
+    await Promise.all(this.targets.named(name).kept.map(begin))
+    return `stopping ${name}`
   }
 
   #poweredIn(name: string): [threads: string[], actors: string[]] {

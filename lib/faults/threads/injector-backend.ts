@@ -74,7 +74,7 @@ export class ThreadsHost implements FaultHost {
   protected async checkAction(action: HostAction, willBeStarted = false): Promise<void> {
     if (action.act === 'pause') await this.components.checkPause(action.target)
     else if (action.act === 'kill') await this.components.checkKill(action, willBeStarted)
-    else throw needsClusterError(action)
+    else if (action.act !== 'stop') throw needsClusterError(action)
   }
 
   async prepare(action: HostAction): Promise<void> {
@@ -96,6 +96,7 @@ export class ThreadsHost implements FaultHost {
 
   async perform(action: HostAction): Promise<string | ActionReport> {
     if (action.act === 'kill') return this.components.kill(action)
+    if (action.act === 'stop') return this.components.shutDown(action.target)
     if (action.act === 'pause') return `paused ${this.components.targets.named(action.target).kind} ${action.target}`
     throw needsClusterError(action)
   }

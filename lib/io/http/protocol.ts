@@ -13,6 +13,11 @@ export const httpPort: PortKind<HttpProtocol> = { name: 'http' }
 export interface HttpProtocol extends HttpStreamsProtocol, ListeningProtocol<HttpListenOptions> {
   /** Replaces the certificate that a TLS listener presents to new connections. */
   identify(listener: SocketAddress & { readonly certPem: string; readonly keyPem: string }): void
+  /**
+   * Makes all listeners refuse new connections and requests, and close each connection once its requests have ended.
+   * Returns how many connections are still open, and may be repeated for that purpose.
+   */
+  drain(): { readonly connections: number }
   /** Sends a complete response. With `ask`, the reply comes once the client has received the response or has disconnected. */
   respond(response: HttpResponse): void
   /** Sends the response headers. The body follows with `write` and `end`. */

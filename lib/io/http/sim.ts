@@ -15,6 +15,7 @@ export function createSimulatedHttpPort(): Actor<HttpProtocol, void, null> {
       listen: (_ctx, _state, { port }) => ({ port: port === 0 ? 1 : port }),
       closeListener: ignore,
       identify: ignore,
+      drain: () => ({ connections: 0 }),
       respond: ignore,
       begin: ignore,
       write: ignore,

@@ -62,6 +62,10 @@ export class Listeners<L extends ClosableListener> {
     return this.#byEndpoint.size
   }
 
+  get all(): L[] {
+    return [...this.#byEndpoint.values()]
+  }
+
   at(endpoint: SocketAddress): L | undefined {
     return this.#byEndpoint.get(keyOf(endpoint))
   }

@@ -22,6 +22,7 @@ import type { ServerContext } from './context/actor-protocol.js'
 import { CrdRegistry } from './crd/crd-registry.js'
 import type { NonResourceContext } from './discovery/non-resource-paths.js'
 import { FlowControl } from './flowcontrol/flow-control.js'
+import { GracefulShutdown } from './graceful-shutdown.js'
 import { Metrics, type MonitoringContext } from './monitoring/metrics.js'
 import type { ServerOptions } from './options.js'
 import { Catalogue } from './resources/catalogue.js'
@@ -84,13 +85,22 @@ export function createComponents(ctx: ServerContext, options: ServerOptions) {
   const virtual: VirtualContext = { ...scraping, ...controlContext, resources: virtuals, decoders, ...auth }
   const remotes = new RemoteApiServices(cache, catalogue, virtuals)
   const aggregation: AggregationContext = { ...reader, kubeletClient, frontProxy, remotes }
-  const monitoring: MonitoringContext = { ...storage, metrics, flowControl, audit, flags: flagsOf(options), startedMs: ctx.clusterMs }
+  const shutdown = new GracefulShutdown(ctx)
+  const monitoring: MonitoringContext = {
+    ...storage,
+    metrics,
+    flowControl,
+    audit,
+    shutdown,
+    flags: flagsOf(options),
+    startedMs: ctx.clusterMs
+  }
   const paths: NonResourceContext = { discovery: { ...aggregation, virtuals }, monitoring, authentication }
   const trust = { clientCaPem, frontProxy, proxies }
   const bootstrap: BootstrapContext = { ...storage, serviceCidrs: ranges.serviceCidrs, trust, isPlain, isShared }
 
   const filterDependencies = { ...auth, audit, flowControl, metrics, aggregation, registry, virtual, paths }
-  return { ...filterDependencies, ctx, gates, settings, storage, schemas, bootstrap, pluginContext, keyedQueue, joins, expiry }
+  return { ...filterDependencies, ctx, gates, settings, storage, schemas, bootstrap, pluginContext, keyedQueue, joins, expiry, shutdown }
 }
 
 /** Creates the components that decode, store and cache objects. */

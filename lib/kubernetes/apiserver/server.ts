@@ -13,6 +13,7 @@ import { AvailabilityController } from './aggregation/availability.js'
 import { type BootstrapEnvironment, bootstrap } from './bootstrap/bootstrap.js'
 import { maintainDnsEndpoints, moveClusterDns } from './bootstrap/cluster-dns.js'
 import { DefaultObjects } from './bootstrap/create-flowcontrol-and-apiservice-defaults.js'
+import { fillEmptyEndpoints, leaveEndpoints } from './bootstrap/kubernetes-endpoints.js'
 import { maintainKubernetesService } from './bootstrap/kubernetes-service.js'
 import { bootstrapRoles } from './bootstrap/rbac-bootstrap.js'
 import { storeVersion } from './bootstrap/record-kubernetes-version.js'
@@ -52,6 +53,8 @@ const bookmarkEveryMs = 60_000
 const watchFaultPollMs = 5
 
 type WatchHandlerContext = HandlerContext<ServerProtocol, ServerTimer, ReturnType<ServerProtocol['watch']>>
+
+const advertisedBy = ({ endpoint, advertised = endpoint.address }: BootstrapEnvironment) => ({ address: advertised, port: endpoint.port })
 
 export class ApiServer {
   readonly components: ApiServerComponents
@@ -144,6 +147,7 @@ export class ApiServer {
     yield* repairAddresses(this.components.bootstrap, this.#send)
     if (environment.nameServer !== undefined) yield* this.#maintainDns(environment.nameServer)
     if (this.components.bootstrap.isShared) yield* this.#takeLease(environment)
+    else fillEmptyEndpoints(this.components.storage, this.#send, advertisedBy(environment), this.components.shutdown)
     this.#loaded.isBootstrapped = true
   }
 
@@ -153,8 +157,8 @@ export class ApiServer {
     yield* maintainDnsEndpoints(context, this.#send, server)
   }
 
-  *#takeLease({ endpoint, advertised = endpoint.address }: BootstrapEnvironment): Flow<void> {
-    const leases = new ServerLeases(this.components.storage, this.#send, { address: advertised, port: endpoint.port })
+  *#takeLease(environment: BootstrapEnvironment): Flow<void> {
+    const leases = new ServerLeases(this.components.storage, this.#send, advertisedBy(environment))
     yield* leases.renew()
     this.#lease = { leases, renewal: this.#ctx.run(leases.renewPeriodically()) }
   }
@@ -162,6 +166,12 @@ export class ApiServer {
   *releaseLease(): Flow<void> {
     this.#lease?.renewal.cancel()
     if (this.#lease !== undefined) yield* this.#lease.leases.release()
+  }
+
+  /** Removes this server from the Endpoints of the Service `kubernetes`, even if it is the last one. */
+  *withdraw(): Flow<void> {
+    yield* this.releaseLease()
+    if (this.#environment !== undefined) yield* leaveEndpoints(this.components.storage, this.#send, advertisedBy(this.#environment))
   }
 
   /** Creates the objects that nodes need, when the first node is added. Returns false if this server has not finished bootstrapping. */
@@ -229,17 +239,33 @@ export class ApiServer {
   // Messages ----------------------------------------------------------------------------------------
 
   *request(from: string, request: ApiRequest, remainingMs: number, by: 'message' | 'loopback' = 'message'): Flow<ApiResponse | Rejection> {
+    const { shutdown } = this.components
+    const refusal = by === 'message' ? shutdown.rejectionOf(request) : undefined
+    if (refusal !== undefined) return refusal
     const incoming = requestFromMessage(from, request, Math.min(requestTimeoutMs, remainingMs))
-    const response = yield* this.#chain.serve(new Exchange({ by, from }, incoming))
-    return response === undefined
-      ? failIndefinitely('down', 'connection reset by peer')
-      : { status: response.reply.status, body: response.reply.body }
+    shutdown.openMessages++
+    try {
+      const response = yield* this.#chain.serve(new Exchange({ by, from }, incoming))
+      return response === undefined
+        ? failIndefinitely('down', 'connection reset by peer')
+        : { status: response.reply.status, body: response.reply.body }
+    } finally {
+      shutdown.openMessages--
+    }
   }
 
   *watch(turn: WatchHandlerContext, from: string, request: ApiRequest): Flow<void | Rejection> {
+    const { shutdown } = this.components
+    const refusal = shutdown.rejectionOf(request)
+    if (refusal !== undefined) return refusal
     const incoming = requestFromMessage(from, request, requestTimeoutMs)
-    const rejection = yield* this.#chain.serve(new Exchange({ by: 'watch', from, open: () => turn.stream() }, incoming))
-    return rejection && statusRejection(rejection.reply)
+    shutdown.openMessages++
+    try {
+      const rejection = yield* this.#chain.serve(new Exchange({ by: 'watch', from, open: () => turn.stream() }, incoming))
+      return rejection && statusRejection(rejection.reply)
+    } finally {
+      shutdown.openMessages--
+    }
   }
 
   // Faults ------------------------------------------------------------------------------------------

@@ -17,7 +17,7 @@ import {
   JsonMembers,
   withoutNulls
 } from '../object/index.js'
-import type { ApiRef, ApiRequest, ApiResponse, MetadataOnlyMode } from './api-protocol.js'
+import { type ApiRef, type ApiRequest, type ApiResponse, type MetadataOnlyMode, pingPath } from './api-protocol.js'
 import { BackOff } from './back-off.js'
 import { formatQuery, type ObjectName, type Query, type Resource, resourcePath, resources } from './resource.js'
 import { type ApiError, type ApiResult, failed, isStatus, ok, statusError, transportError } from './result.js'
@@ -135,7 +135,7 @@ export class ApiClient {
    */
   *isAlive(apiserver: ApiRef, recentMs: number): Flow<boolean> {
     if (this.#ctx.nowMs - (this.#lastContactMs.get(apiserver) ?? Number.NEGATIVE_INFINITY) < recentMs) return true
-    const request = { method: 'GET', path: '/livez?exclude=etcd' } as const
+    const request = { method: 'GET', path: pingPath } as const
     this.recordContact(apiserver)
     const outcome: Outcome<ApiResponse> = yield* ask(apiserver, livezTimeoutMs, 'request', request)
     if (outcome.ok) return true

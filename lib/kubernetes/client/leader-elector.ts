@@ -48,6 +48,7 @@ export class LeaderElector {
   readonly #client: ApiClient
   readonly #options: LeaderElectorOptions & typeof electionDefaults
   #campaignFlow: FlowHandle | undefined
+  #resignation: FlowHandle | undefined
   #leading = false
   /** True once the Lease of an earlier incarnation may be taken. */
   #hasOutlivedPredecessor: boolean
@@ -91,6 +92,26 @@ export class LeaderElector {
     const wasLeading = this.leading
     this.#leading = false
     if (wasLeading) this.#release()
+  }
+
+  /**
+   * Like `stop`, but reads the lease first and waits for the release, as client-go does, so that a renewal in flight cannot
+   * make it fail. It calls `onDone` within the renew deadline.
+   */
+  resign(onDone: () => void): void {
+    this.#resignation ??= this.#ctx.run(this.#resign(onDone))
+  }
+
+  *#resign(onDone: () => void): Flow<void> {
+    const { namespace, name, candidate, renewDeadlineMs } = this.#options
+    const deadlineMs = this.#ctx.nowMs + renewDeadlineMs
+    const wasLeading = this.#leading
+    this.#leading = false
+    this.#campaignFlow?.cancel()
+    const read = wasLeading ? yield* this.#client.get(resources.leases, { namespace, name }, this.#callOptions(deadlineMs)) : undefined
+    if (read?.ok === true && read.value.spec?.holderIdentity === candidate.identity)
+      yield* this.#client.update(resources.leases, this.#released(read.value), this.#callOptions(deadlineMs))
+    onDone()
   }
 
   *#campaign(): Flow<void> {
@@ -219,11 +240,14 @@ export class LeaderElector {
   #release(): void {
     const lease = this.#observedLease?.lease
     if (lease === undefined) return
-    const now = formatMicroTime(this.#ctx.clusterMs)
-    // As in client-go, a released lease has no holder and expires after one second.
-    const leaseTransitions = lease.spec?.leaseTransitions ?? 0
-    const spec: LeaseSpec = { holderIdentity: '', leaseDurationSeconds: 1, acquireTime: now, renewTime: now, leaseTransitions }
-    const body = encoder.encode(JSON.stringify({ ...lease, spec }))
+    const body = encoder.encode(JSON.stringify(this.#released(lease)))
     this.#ctx.tell(this.#client.apiserver, 'request', { method: 'PUT', path: resourcePath(resources.leases, lease.metadata), body })
+  }
+
+  /** As in client-go, a released lease has no holder and expires after one second. */
+  #released(lease: Lease): Lease {
+    const now = formatMicroTime(this.#ctx.clusterMs)
+    const leaseTransitions = lease.spec?.leaseTransitions ?? 0
+    return { ...lease, spec: { holderIdentity: '', leaseDurationSeconds: 1, acquireTime: now, renewTime: now, leaseTransitions } }
   }
 }

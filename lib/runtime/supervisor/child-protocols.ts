@@ -51,6 +51,12 @@ export interface FaultInjectable<Faults = unknown> {
   setFaults(active: { readonly faults: Faults | undefined }): Record<string, never>
 }
 
+/** The protocol of a child that has work to do before it exits. The `stopping` hook is too short for that, because it is one turn. */
+export interface GracefullyStoppable {
+  /** The equivalent of SIGTERM. The child replies at once, and stops itself when it is done. The message may be repeated. */
+  sigterm(): void
+}
+
 /** The protocol of a child that accepts new arguments without a restart. */
 export interface Revisable<Args> {
   revise(args: Args): Record<string, never>

@@ -16,7 +16,15 @@ import {
   type RestartPolicy,
   sleep
 } from '../actor/index.js'
-import type { BootMode, ChildSpec, ChildStatus, FaultInjectable, NestedSupervisor, Revisable } from './child-protocols.js'
+import type {
+  BootMode,
+  ChildSpec,
+  ChildStatus,
+  FaultInjectable,
+  GracefullyStoppable,
+  NestedSupervisor,
+  Revisable
+} from './child-protocols.js'
 
 export type SupervisorContext = Context<unknown, 'restart'>
 
@@ -33,6 +41,7 @@ export class Child {
   #startAtMs: number
   #deaths: CrashHistory = emptyCrashHistory
   #restarts = 0
+  #isShuttingDown = false
   #lastDeath = ''
   /** If the child is a `NestedSupervisor`, these are the addresses of its children that it must not start. */
   #heldNested: readonly string[] = []
@@ -85,6 +94,7 @@ export class Child {
   recordDeath(policy: RestartPolicy, reason: string): boolean {
     const ctx = this.#ctx
     const { deaths, verdict } = decideRestart(policy, this.#deaths, this.#upSinceMs, ctx.nowMs, ctx.random())
+    this.#isShuttingDown = false
     this.#deaths = deaths
     this.#lastDeath = reason
     this.#restarts++
@@ -105,6 +115,24 @@ export class Child {
   dispose(): void {
     if (this.isUp) this.#ctx.stopActor(this.#spec.address, 'no longer wanted')
     this.#state = 'down' // This ends the flows that are still retrying a message to the child.
+  }
+
+  /** Returns once the graceful shutdown has begun, or the child has died. A child that is not `GracefullyStoppable` is just stopped. */
+  *shutDown(): Flow<void> {
+    const { address } = this.#spec
+    this.#isShuttingDown = this.isUp
+    while (this.isUp && this.#isShuttingDown) {
+      const reply = yield* ask(address as Ref<GracefullyStoppable>, childTimeoutMs, 'sigterm')
+      if (reply.ok || !this.#isShuttingDown) return
+      if (reply.error.code === 'unknown message') return this.#ctx.stopActor(address, 'it was stopped')
+      yield* sleep('real', childRetryMs)
+    }
+  }
+
+  /** Ends a graceful shutdown at once, so that the next incarnation can start. */
+  cutShutdownShort(): void {
+    if (this.#isShuttingDown) this.#ctx.stopActor(this.#spec.address, 'it was resumed during its shutdown')
+    this.#isShuttingDown = false
   }
 
   /** Replaces the child's arguments. A running child that is not `Revisable` is stopped, and restarts with them. */

@@ -1,7 +1,7 @@
 // Starts a supervisor's children in order, restarts them according to the restart policy, and stops them in reverse
 // order. A child that is held is not restarted until it is released.
 
-import type { AnyActor, RestartPolicy } from '../actor/index.js'
+import type { AnyActor, DeferredReply, Flow, RestartPolicy } from '../actor/index.js'
 import { Child, type SupervisorContext } from './child.js'
 import type { BootMode, ChildSpec, ChildStatus, HoldTarget } from './child-protocols.js'
 
@@ -101,12 +101,28 @@ export class SupervisedChildren {
     else for (const address of addresses ?? this.#byAddress.keys()) this.#held.add(address)
   }
 
+  /** Replies once the shutdown has begun. A child that is not held is left alone, because its fault has ended already. */
+  shutDown(address: string, reply: DeferredReply<void>): void {
+    // The flow is not tied to the request, so that a slow child is still stopped after the caller has given up.
+    this.#ctx.run(this.#shutDown(address, reply))
+  }
+
+  *#shutDown(address: string, reply: DeferredReply<void>): Flow<void> {
+    const child = this.#byAddress.get(address)
+    if (child !== undefined && this.#held.has(address)) yield* child.shutDown()
+    this.#ctx.reply(reply, undefined)
+  }
+
   release({ addresses, parent }: HoldTarget): void {
     if (parent !== undefined) this.#byAddress.get(parent)?.releaseNested(addresses)
     else {
       for (const address of addresses ?? [...this.#held]) this.#held.delete(address)
-      // Deaths that an injected fault caused are no evidence that a restart will fail.
-      for (const [address, child] of this.#byAddress) if (addresses === undefined || addresses.includes(address)) child.resetBackOff()
+      for (const [address, child] of this.#byAddress) {
+        if (addresses !== undefined && !addresses.includes(address)) continue
+        // Deaths that an injected fault caused are no evidence that a restart will fail.
+        child.resetBackOff()
+        child.cutShutdownShort()
+      }
     }
     this.startDue()
   }

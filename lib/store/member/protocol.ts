@@ -33,6 +33,8 @@ export interface StoreMemberProtocol extends StoreProtocol {
   leads(query: { readonly term: number }): { readonly leads: boolean }
   /** Only the leader accepts this request. It responds once the other member leads. */
   transferLeadership(request: { readonly to: string } & WithStoreCaller): object
+  /** The supervisor sends this to stop the member gracefully. A leader hands over its leadership before it exits. */
+  sigterm(): void
 
   // Followers forward these requests to the leader. They are never forwarded a second time.
 

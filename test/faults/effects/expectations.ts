@@ -105,6 +105,7 @@ export const variants: Readonly<Record<string, readonly Variant[]>> = {
       on: { ...onNode({ ...isDown, symptoms: [...isDown.symptoms, unsyncedData], afterwards: restarts }), ...stoppedComponents }
     }
   ],
+  stop: [{ on: staleComponents }],
   pause: [{ on: { ...onNode(isDown), ...onPod(isDown), ...stoppedComponents } }],
   partition: [{ on: isolation }],
   cut: [{ on: isolation }],

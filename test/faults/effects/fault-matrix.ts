@@ -28,6 +28,7 @@ const excusedRoundsMax = 7
 /** Any other error, such as a timeout or a missing pod, fails the cell. */
 const unsuitableTargetReasons = [
   /is not a node|is not on a machine that can fail/,
+  /is a machine, and stop takes a component|has no graceful stop/,
   /has no power of its own|no link of its own|cannot be kept down/,
   /does not run a store member|applies only to a store member|has mounted no faulty volume/,
   /^there is no .*machine "(dns|worker-1\/kube-proxy)"/
@@ -35,7 +36,7 @@ const unsuitableTargetReasons = [
 
 /** When these faults target a component, they affect its whole machine. The tests in ../table cover that. */
 const affectsWholeMachine = ({ targetType }: FaultKind, target: string): boolean =>
-  !targetType.startsWith('part') && !/^(future )?pod$/.test(targetType) && target.startsWith('kube')
+  !/^(part|component)/.test(targetType) && !/^(future )?pod$/.test(targetType) && target.startsWith('kube')
 
 /** hostNetwork changes only the path of a pod's traffic. */
 const isLikeAnyPod = ({ targetType, name }: FaultKind, target: string): boolean =>

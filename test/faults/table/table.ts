@@ -9,7 +9,7 @@ import { canRunPodOn } from './health-checks.js'
 import { cleanUp, type FaultRow, runRow } from './row-runner.js'
 import { apiRows } from './rows/api.js'
 import { clockRows } from './rows/clocks.js'
-import { componentRows } from './rows/components.js'
+import { componentRows, stopRows } from './rows/components.js'
 import { diskRows } from './rows/disks.js'
 import { linkRows } from './rows/links.js'
 import { nodeRows } from './rows/nodes.js'
@@ -23,7 +23,8 @@ export const rows: readonly FaultRow[] = [
   ...diskRows,
   ...podRows,
   ...clockRows,
-  ...nodeRows
+  ...nodeRows,
+  ...stopRows
 ]
 
 const titleOf = ({ fault: { action, ...options }, extraArguments = [], healAction, isOnce }: FaultRow): string =>

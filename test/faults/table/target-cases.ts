@@ -82,6 +82,16 @@ export const neededMembers = storeTargets(true)
 /** All store members run in these cases, for faults that are rejected while a member is down. */
 export const members = storeTargets(false)
 
+/** The components that have a graceful stop. test/failures/graceful-stop.test.ts covers the API server, which the checks here need. */
+export const stoppable: TargetCases = {
+  'a kubelet': () => targeting('worker-2/kubelet', ['worker-2'], ['worker-3']),
+  'a random kubelet': () => pickingOne('kubelet', ['worker-1', 'worker-2', 'worker-3']),
+  'the scheduler': () => targeting('scheduler', ['scheduler'], ['deployment-controller']),
+  'the controller manager': () => targeting('control-0/controller-manager', ['deployment-controller'], ['scheduler']),
+  'a member': neededMembers['a member'],
+  'the leader': neededMembers['the leader']
+}
+
 const probe = { httpGet: { port: 80 }, periodSeconds: 1, failureThreshold: 1, timeoutSeconds: 10 }
 const container = { name: 'c', image: 'nginx', readinessProbe: probe, livenessProbe: { ...probe, failureThreshold: 3 } }
 

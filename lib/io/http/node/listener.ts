@@ -80,6 +80,7 @@ export class HttpListener {
   readonly #peers = new WeakMap<object, Peer>()
   readonly #sweepTimer: NodeJS.Timeout
   readonly #limiter: ConnectionLimiter | undefined
+  #isDraining = false
 
   constructor(options: HttpListenOptions, events: HttpListenerEvents) {
     this.#options = options
@@ -100,6 +101,15 @@ export class HttpListener {
   setCertificate({ certPem, keyPem }: { readonly certPem: string; readonly keyPem: string }): void {
     const { tls } = this.#options
     if (tls !== undefined) (this.server as SecureServer).setSecureContext(contextOf({ ...tls, certPem, keyPem }))
+  }
+
+  /** Stops listening, and closes each connection once it is idle. Returns the number of open connections. */
+  drain(): number {
+    this.#isDraining = true
+    if (this.server.listening) this.server.close()
+    this.server.closeIdleConnections()
+    for (const connection of this.#http2Connections.keys()) connection.drain()
+    return this.#sockets.size
   }
 
   close(): void {
@@ -126,6 +136,7 @@ export class HttpListener {
     const [http1] = server.listeners('secureConnection') as ((socket: TLSSocket) => void)[]
     server.removeAllListeners('secureConnection')
     server.on('secureConnection', (socket: TLSSocket) => {
+      if (this.#isDraining) return void socket.destroy()
       if (socket.authorized) this.#limiter?.authenticated(socket)
       if (socket.alpnProtocol === 'h2') this.#serveHttp2(socket)
       else http1?.call(server, socket)
@@ -213,6 +224,7 @@ export class HttpListener {
         peer().exchanges--
         this.#incomplete.delete(exchange)
         this.#events.closed(exchange)
+        if (this.#isDraining) setImmediate(() => this.server.closeIdleConnections())
       }
     }
   }

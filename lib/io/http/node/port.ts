@@ -73,6 +73,7 @@ export const createHttpPort =
         },
         closeListener: (_ctx, { listeners }, listener) => listeners.close(listener),
         identify: (_ctx, { listeners }, listener) => rejectOnThrow('invalid', () => listeners.at(listener)?.setCertificate(listener)),
+        drain: (_ctx, { listeners }) => ({ connections: listeners.all.reduce((sum, listener) => sum + listener.drain(), 0) }),
         ...createResponseHandlers(post),
         authenticated: (_ctx, state, { id }) => state.exchanges.get(id)?.authenticated(),
         resetConnection: (_ctx, state, { id }) => removeExchange(state, id)?.resetConnection(),

@@ -56,7 +56,7 @@ export class ServerLeases {
     return this.#updateAndReconcile({ type: 'put', key: this.#key, value: new TextEncoder().encode(JSON.stringify(this.#endpoint)) })
   }
 
-  /** Deletes this server's lease. As upstream, the last server stays in the Endpoints. */
+  /** Deletes this server's lease. The last server stays in the Endpoints. */
   release(): Flow<boolean> {
     return this.#updateAndReconcile({ type: 'delete', key: this.#key })
   }

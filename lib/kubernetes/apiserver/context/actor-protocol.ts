@@ -20,6 +20,10 @@ export interface ServerProtocol extends ApiProtocol, HttpOwner, JoinProtocol {
   revise(args: { readonly nameServer?: NameServer; readonly hasNodes?: boolean }): Record<string, never>
   /** Announces that the process is about to stop. Replies once the Service `kubernetes` routes only to the other servers. */
   leave(): void
+  /** The supervisor sends this to stop the server gracefully (../graceful-shutdown.ts). */
+  sigterm(): void
+  /** Like `leave`, but the last server leaves too. The server sends this to itself, so that the work has a timeout. */
+  withdraw(): void
   /** Returns the open watches, and the revision up to which all of them have received events. */
   watches(): { readonly revision: number; readonly watches: readonly WatchDescription[] }
   /**

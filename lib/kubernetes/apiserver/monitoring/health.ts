@@ -108,6 +108,7 @@ function* runChecks(
   const read = names.filter(isStoreCheck).some(isWanted) ? yield* store.revision(ctx.nowMs + etcdTimeoutMs) : undefined
   const failureOf = (name: string): string => {
     if (isStoreCheck(name) && read?.ok === false) return `error getting data from etcd: ${formatStoreFailure(read.error)}`
+    if (name === 'shutdown' && monitoring.shutdown.hasBegun) return 'process is shutting down'
     if (name === 'kms-providers') return kmsErrors?.join(', ') ?? ''
     return isStarted || startupIndependentChecks.includes(name) ? '' : 'not finished'
   }

@@ -34,6 +34,7 @@ export interface MonitoringContext extends Storage {
   readonly audit: AuditLog | undefined
   readonly flags: Readonly<Record<string, string>>
   readonly startedMs: number
+  readonly shutdown: { readonly hasBegun: boolean }
 }
 
 /** The metrics of the requests that share one set of labels. */

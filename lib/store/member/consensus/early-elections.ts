@@ -31,6 +31,8 @@ const firstElectionMs = 300
 const firstElectionRetryMs = 5
 /** A paused actor does not reply. After this time we give up, and leave the decision to the election timeout. */
 const probeTimeoutMs = 200
+/** etcd waits for as long as its request timeout. */
+const handOverTimeoutMs = 7_000
 const deadActorCodes = new Set(['unreachable', 'down'])
 const transferTimeoutMessage = 'etcdserver: request timed out, leader transfer took too long'
 
@@ -131,6 +133,22 @@ export class Elections {
     if (!transfer.accepted) return reject('overloaded', transfer.reason)
     this.#transfer = { to, term: raft.term, reply: ctx.defer() }
     return this.#transfer.reply
+  }
+
+  /**
+   * If this member leads, transfers the leadership before a graceful stop, as etcd does. It chooses the voter that
+   * responded last, and makes one attempt.
+   */
+  *handOver(ctx: MemberContext): Flow<void> {
+    const { raft } = this.#deps
+    if (!raft.isLeader) return
+    const { peers, silentTicksMax } = raft.status()
+    const silenceOf = ({ silentTicks }: (typeof peers)[number]): number => silentTicks ?? Number.POSITIVE_INFINITY
+    const voters = peers.filter(peer => peer.id !== ctx.self && !peer.isLearner && silenceOf(peer) <= silentTicksMax)
+    const [successor] = voters.sort((a, b) => silenceOf(a) - silenceOf(b) || b.match - a.match)
+    if (successor === undefined) return
+    ctx.log('hands over', { to: successor.id, reason: 'it is stopping' })
+    yield* ask(ctx.self, handOverTimeoutMs, 'transferLeadership', { to: successor.id })
   }
 
   /** Responds to the client of a leadership transfer once the transfer has succeeded or failed. */

@@ -3,7 +3,7 @@
 import type { ClusterUnderTest } from '../cluster-under-test.js'
 import { isWorking } from '../health-checks.js'
 import type { FaultRow } from '../row-runner.js'
-import { components, dns, namedNodes, neededMembers, nodes, unstarted } from '../target-cases.js'
+import { components, dns, namedNodes, neededMembers, nodes, stoppable, unstarted } from '../target-cases.js'
 
 const addressOf = (victim: string): string =>
   victim.startsWith('worker-') ? `${victim}/kubelet` : victim.startsWith('control-') ? `${victim}/store` : `control-0/${victim}`
@@ -41,3 +41,5 @@ export const componentRows: readonly FaultRow[] = [
     isHealthy: isWorking
   }
 ]
+
+export const stopRows: readonly FaultRow[] = [{ fault: { action: 'stop' }, targetCases: [stoppable], isHealthy: isWorking }]

@@ -76,6 +76,7 @@ export class Http2Connection implements StreamTransport {
   readonly #reader: FrameReader
   #isClosed = false
   #lastId = 0
+  #lastAcceptedId: number | undefined // Set once the connection is draining. No later GOAWAY may name a higher stream.
   #largeHeadsBytes = 0
   #hasWindowGrown = false // True if a frame in the current chunk increased a send window.
   #peerTable: 'default' | 'lowered' | 'empty' = 'default'
@@ -119,10 +120,18 @@ export class Http2Connection implements StreamTransport {
     return true
   }
 
+  /** Sends GOAWAY, refuses new streams, and closes the connection once the open ones have ended (RFC 9113, 6.8). */
+  drain(): void {
+    if (this.#isClosed || this.#lastAcceptedId !== undefined) return
+    if (this.isIdle) return this.close()
+    this.#lastAcceptedId = this.#lastId
+    this.#outbox.add(goawayFrame(this.#lastId, errorCodes.none))
+  }
+
   /** Sends GOAWAY and closes the connection. */
   close(code: number = errorCodes.none): void {
     if (this.#isClosed) return
-    this.#outbox.add(goawayFrame(this.#lastId, code))
+    this.#outbox.add(goawayFrame(this.#lastAcceptedId ?? this.#lastId, code))
     this.#outbox.end()
     this.#socket.resume()
     setTimeout(() => this.#socket.destroy(), lingerMs).unref()
@@ -202,6 +211,7 @@ export class Http2Connection implements StreamTransport {
     if (this.#streams.delete(exchange.streamId)) this.#largeHeadsBytes -= exchange.largeHeadBytes
     this.#blockedStreams.delete(exchange)
     exchange.dispose()
+    if (this.#lastAcceptedId !== undefined && this.#streams.size === 0) this.close()
   }
 
   /** Resumes the blocked streams in round-robin order. A stream that blocks again moves to the back of the queue. */
@@ -274,6 +284,7 @@ export class Http2Connection implements StreamTransport {
     if (id <= this.#lastId) return this.#handleTrailers(id, isLast && !isMalformed && head.isTrailer)
     this.#lastId = id
     if (isMalformed || (head.bytes <= headBytesMax && !head.isRequest)) return this.#rejectStream(id, errorCodes.protocol)
+    if (this.#lastAcceptedId !== undefined) return this.#rejectStream(id, errorCodes.refused)
     if (this.#streams.size >= streamsMax || this.#largeHeadsBytes + largeBytes > largeHeadsBytesMax)
       return this.#rejectStream(id, errorCodes.refused)
     const exchange = this.#open(id, head, largeBytes)

@@ -1,0 +1,54 @@
+// The API server's shutdown after SIGTERM, with upstream's default flags (RunWithContext in genericapiserver.go).
+//
+// The server fails `/readyz` and leaves the Endpoints of the Service `kubernetes`. Then it refuses new connections and
+// requests, and exits when the open ones have ended. It does not end watches, so they usually keep it alive until the timeout.
+
+import { httpPort } from '../../io/http/index.js'
+import { ask, type Flow, type Rejection, reject, sleep } from '../../runtime/actor/index.js'
+import { type ApiRequest, pingPath } from '../client/index.js'
+import type { ServerContext } from './context/actor-protocol.js'
+
+/** Upstream gives up on the Endpoints after two intervals of its reconciler. */
+const leaveTimeoutMs = 20_000
+/** Upstream waits for as long as its --request-timeout. */
+const drainTimeoutMs = 60_000
+/** A shorter wait would count as a retry, and hold up `settled()` and `clock advance` during the whole shutdown. */
+const drainPollMs = 2_000
+const portTimeoutMs = 5_000
+
+export class GracefulShutdown {
+  readonly #ctx: ServerContext
+  #phase: 'serving' | 'leaving' | 'draining' = 'serving'
+  /** The requests and watches that came as messages and have not ended. The HTTP port counts its own. */
+  openMessages = 0
+
+  constructor(ctx: ServerContext) {
+    this.#ctx = ctx
+  }
+
+  get hasBegun(): boolean {
+    return this.#phase !== 'serving'
+  }
+
+  /** Returns the equivalent of a refused connection. A ping passes, because it stands for one on a connection that is open. */
+  rejectionOf({ path }: ApiRequest): Rejection | undefined {
+    if (this.#phase !== 'draining' || path === pingPath) return undefined
+    return reject('unreachable', `${this.#ctx.self} is shutting down`)
+  }
+
+  *run(): Flow<void> {
+    const ctx = this.#ctx
+    this.#phase = 'leaving'
+    ctx.show({ ready: false, problem: 'shutting down' })
+    yield* ask(ctx.self, leaveTimeoutMs, 'withdraw')
+    this.#phase = 'draining'
+    const deadlineMs = ctx.nowMs + drainTimeoutMs
+    while (ctx.nowMs < deadlineMs && (yield* this.#hasClients())) yield* sleep('real', drainPollMs)
+    ctx.stop('it was stopped')
+  }
+
+  *#hasClients(): Flow<boolean> {
+    const drained = yield* ask(this.#ctx.port(httpPort), portTimeoutMs, 'drain')
+    return this.openMessages > 0 || (drained.ok && drained.value.connections > 0)
+  }
+}
