@@ -249,15 +249,17 @@ const apiHost = ({ apiHost = '127.0.0.1' }: ClusterEnvironment): string => apiHo
  * and the fabric forwards connections to them.
  */
 function apiserverArgs(config: ClusterConfig, environment: ClusterEnvironment, index: number) {
-  const address = config.apiservers === 1 ? apiHost(environment) : apiserverAddress(environment, index)
+  const addressOf = (at: number): string => (config.apiservers === 1 ? apiHost(environment) : apiserverAddress(environment, at))
   const isRouted = environment.routed?.pods !== undefined
+  const advertisedOf = (at: number): string =>
+    config.advertiseAddress ??
+    (isRouted ? apiserverAddress(environment, at) : apiserverClusterAddress(config.serviceCidr, addressOf(at), at))
   return {
     stores: (config.etcd === undefined ? storesOf(config) : [etcdStorage(index, environment)]).map(refTo),
     ...(config.etcd === undefined ? { supervisor: clusterSupervisor } : {}),
-    listen: { address, port: environment.apiPort, tls: environment.tls },
-    advertised:
-      config.advertiseAddress ??
-      (isRouted ? apiserverAddress(environment, index) : apiserverClusterAddress(config.serviceCidr, address, index)),
+    listen: { address: addressOf(index), port: environment.apiPort, tls: environment.tls },
+    advertised: advertisedOf(index),
+    ...(config.apiservers > 1 && { replicas: upTo(config.apiservers).map(advertisedOf) }),
     isRouted,
     ...(isSharedCluster(config) && { isShared: true }),
     ...(config.advertiseAddress !== undefined && { network: { isListening: config.apiservers === 1, member: environment.member ?? 0 } }),

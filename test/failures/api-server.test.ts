@@ -71,3 +71,15 @@ t.test('a watch survives a shorter loss of the quorum, and a long pause of its A
   t.notOk(watch.done)
   t.ok(names.includes('later'))
 })
+
+t.test('the Service kubernetes lists every API server, and drops one whose lease has expired', async t => {
+  const cluster = new Cluster({ nodes: 0, stores: 1, apiservers: 3 })
+  const addresses = () => cluster.get(`${inDefault}/endpoints/kubernetes`).subsets[0].addresses
+  cluster.until('three servers are listed', () => addresses().length === 3, 10)
+  const all = addresses()
+  cluster.inject('kill', 'control-2/apiserver', { stayDown: true })
+  cluster.wait(10)
+  t.strictSame(addresses(), all)
+  cluster.wait(12)
+  t.strictSame(addresses(), all.slice(0, 2))
+})

@@ -57,10 +57,10 @@ t.test('a stopped API server leaves the Endpoints of the Service kubernetes, and
     t.equal(cluster.send('GET', '/readyz', undefined, apiserver).status, 200)
     return addresses
   }
-  const [second] = addressesWithout('control-0/apiserver')
-  const [first] = apiAddresses(cluster)
-  t.not(first, second)
+  cluster.until('both servers are listed', () => apiAddresses(cluster).length === 2)
+  const [first, second] = apiAddresses(cluster)
   t.strictSame(addressesWithout('control-0/apiserver'), [second])
+  t.strictSame(addressesWithout('control-1/apiserver'), [first])
 })
 
 t.test('a stopped scheduler releases its Lease, and a stopped controller manager does not', async t => {

@@ -97,7 +97,8 @@ export function createComponents(ctx: ServerContext, options: ServerOptions) {
   }
   const paths: NonResourceContext = { discovery: { ...aggregation, virtuals }, monitoring, authentication }
   const trust = { clientCaPem, frontProxy, proxies }
-  const bootstrap: BootstrapContext = { ...storage, serviceCidrs: ranges.serviceCidrs, trust, isPlain, isShared }
+  const hasLease = isShared || options.replicas !== undefined
+  const bootstrap: BootstrapContext = { ...storage, serviceCidrs: ranges.serviceCidrs, trust, isPlain, hasLease }
 
   const filterDependencies = { ...auth, audit, flowControl, metrics, aggregation, registry, virtual, paths }
   return { ...filterDependencies, ctx, gates, settings, storage, schemas, bootstrap, pluginContext, keyedQueue, joins, expiry, shutdown }

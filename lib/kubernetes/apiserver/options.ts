@@ -23,6 +23,8 @@ export interface ServerOptions {
   readonly findStores?: FindStores | undefined
   /** Set if servers in other processes, with other clocks, may use the same store. */
   readonly isShared?: boolean | undefined
+  /** The advertised addresses of this process's API servers, if it has several. */
+  readonly replicas?: readonly string[] | undefined
   readonly ranges: ServiceRanges
   /** The key that signs service account tokens. Without it, no tokens are issued. */
   readonly signingKeyPem?: string | undefined

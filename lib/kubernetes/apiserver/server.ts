@@ -13,7 +13,7 @@ import { AvailabilityController } from './aggregation/availability.js'
 import { type BootstrapEnvironment, bootstrap } from './bootstrap/bootstrap.js'
 import { maintainDnsEndpoints, moveClusterDns } from './bootstrap/cluster-dns.js'
 import { DefaultObjects } from './bootstrap/create-flowcontrol-and-apiservice-defaults.js'
-import { fillEmptyEndpoints, leaveEndpoints } from './bootstrap/kubernetes-endpoints.js'
+import { leaveEndpoints } from './bootstrap/kubernetes-endpoints.js'
 import { maintainKubernetesService } from './bootstrap/kubernetes-service.js'
 import { bootstrapRoles } from './bootstrap/rbac-bootstrap.js'
 import { storeVersion } from './bootstrap/record-kubernetes-version.js'
@@ -72,10 +72,12 @@ export class ApiServer {
   #watchFaultFlows: FlowHandle[] = []
   #rules: readonly ApiRule[] = []
   #environment: BootstrapEnvironment | undefined
+  readonly #replicas: readonly string[] | undefined
   #lease: { readonly leases: ServerLeases; readonly renewal: FlowHandle } | undefined
 
   constructor(ctx: ServerContext, options: ServerOptions) {
     this.#ctx = ctx
+    this.#replicas = options.isShared ? undefined : options.replicas
     this.components = createComponents(ctx, options)
     const { catalogue, cache, store } = this.components.storage
     catalogue.subscribe(({ removed }) => this.#endWatchesOf(removed))
@@ -146,8 +148,7 @@ export class ApiServer {
     )
     yield* repairAddresses(this.components.bootstrap, this.#send)
     if (environment.nameServer !== undefined) yield* this.#maintainDns(environment.nameServer)
-    if (this.components.bootstrap.isShared) yield* this.#takeLease(environment)
-    else fillEmptyEndpoints(this.components.storage, this.#send, advertisedBy(environment), this.components.shutdown)
+    if (this.components.bootstrap.hasLease) yield* this.#takeLease(environment)
     this.#loaded.isBootstrapped = true
   }
 
@@ -158,7 +159,7 @@ export class ApiServer {
   }
 
   *#takeLease(environment: BootstrapEnvironment): Flow<void> {
-    const leases = new ServerLeases(this.components.storage, this.#send, advertisedBy(environment))
+    const leases = new ServerLeases(this.components.storage, this.#send, advertisedBy(environment), this.#replicas)
     yield* leases.renew()
     this.#lease = { leases, renewal: this.#ctx.run(leases.renewPeriodically()) }
   }

@@ -23,8 +23,8 @@ export interface BootstrapContext extends Storage {
   readonly trust: ClientTrust
   /** True for a standalone server. It creates objects as kube-apiserver would, without the changes that controllers make. */
   readonly isPlain: boolean
-  /** True if servers in other processes may use the same store. */
-  readonly isShared: boolean
+  /** True if other servers may use the same store. Leases then decide which of them the Service `kubernetes` lists. */
+  readonly hasLease: boolean
 }
 
 export const systemNamespaces = ['default', 'kube-node-lease', 'kube-public', 'kube-system']
@@ -49,7 +49,7 @@ export interface BootstrapEnvironment {
 }
 
 export function* bootstrap(context: BootstrapContext, send: LoopbackClient, environment: BootstrapEnvironment): Flow<void> {
-  const { serviceCidrs, isPlain, isShared } = context
+  const { serviceCidrs, isPlain, hasLease } = context
   const [serviceCidr = ''] = serviceCidrs
   const { nowMs, endpoint, advertised = endpoint.address, rootCaPem, nameServer, hasNodes, member } = environment
   for (const name of systemNamespaces)
@@ -80,9 +80,8 @@ export function* bootstrap(context: BootstrapContext, send: LoopbackClient, envi
       sessionAffinity: 'None'
     }
   })
-  // Use apply, because the address may have changed since the last start. Without leases, the apiserver that started
-  // last is the only endpoint.
-  if (!isShared)
+  // Use apply, because the address may have changed since the last start.
+  if (!hasLease)
     for (const { path, object } of kubernetesEndpoints([advertised], endpoint.port)) yield* writeWithRetry(send, 'PATCH', path, object)
   if (nameServer !== undefined) yield* ensureClusterDns(send, serviceCidr)
   // If several kabuki processes form one cluster, only the first publishes its address in cluster-info.

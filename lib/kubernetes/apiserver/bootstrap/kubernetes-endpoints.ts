@@ -1,7 +1,7 @@
 // Builds and reconciles the Endpoints and the EndpointSlice of the Service `kubernetes`.
 
 import type { SocketAddress } from '../../../io/sockets/index.js'
-import { ask, type Flow, type FlowHandle } from '../../../runtime/actor/index.js'
+import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { familyOf } from '../../../runtime/std/index.js'
 import { type Endpoints, endpointSliceKind, endpointsKind, type Kind } from '../../kinds/index.js'
 import { type ApiObject, semanticEqual } from '../../object/index.js'
@@ -62,20 +62,4 @@ export function* leaveEndpoints(reader: CacheReader, send: LoopbackClient, { add
   const fresh = yield* ask(reader.ctx.self, freshTimeoutMs, 'fresh')
   if (!fresh.ok || listedAddresses(reader)?.join() !== address) return
   for (const { path, object } of kubernetesEndpoints([], port, familyOf(address))) yield* send('PATCH', path, object)
-}
-
-/** Without leases, the Endpoints list one server. This makes another one take its place when it has left. */
-export function fillEmptyEndpoints(
-  reader: CacheReader,
-  send: LoopbackClient,
-  { address, port }: SocketAddress,
-  shutdown: { readonly hasBegun: boolean }
-): void {
-  function* fill(): Flow<void> {
-    for (const { path, object } of kubernetesEndpoints([address], port)) yield* send('PATCH', path, object)
-  }
-  let filling: FlowHandle | undefined
-  reader.cache.subscribe(endpointsKind as unknown as Kind, () => {
-    if (!shutdown.hasBegun && filling?.done !== false && listedAddresses(reader)?.length === 0) filling = reader.ctx.run(fill())
-  })
 }

@@ -1,4 +1,4 @@
-// Tracks which apiservers of a shared store are alive, so that the Service `kubernetes` routes to exactly those
+// Tracks which of a store's apiservers are alive, so that the Service `kubernetes` routes to exactly those
 // (upstream's lease reconciler, pkg/controlplane/reconcilers/lease.go).
 //
 // Each server periodically rewrites its own key. Upstream lets etcd expire the key. Our storage interface has no
@@ -28,19 +28,24 @@ const leaseDurationMs = 15_000 // Upstream uses the same duration.
 const renewEveryMs = 3_000
 const renewTimeoutMs = 3_000
 
+const keyOf = ({ address, port }: ServerEndpoint): string => prefix + joinHostPort(address, port)
+
 export class ServerLeases {
   readonly #storage: Storage
   readonly #send: LoopbackClient
   readonly #endpoint: ServerEndpoint
   readonly #key: string
+  readonly #replicas: readonly string[] | undefined
   /** The revision of each key, and the real time at which we first saw that revision. */
   #seen = new Map<string, { readonly revision: number; readonly sinceMs: number }>()
 
-  constructor(storage: Storage, send: LoopbackClient, endpoint: ServerEndpoint) {
+  /** If all servers are in this process, `replicas` has their addresses. Other leases are then left over from an earlier start. */
+  constructor(storage: Storage, send: LoopbackClient, endpoint: ServerEndpoint, replicas?: readonly string[]) {
+    this.#replicas = replicas
     this.#storage = storage
     this.#send = send
     this.#endpoint = endpoint
-    this.#key = prefix + joinHostPort(endpoint.address, endpoint.port)
+    this.#key = keyOf(endpoint)
   }
 
   /** Call this after a first `renew`. */
@@ -80,6 +85,10 @@ export class ServerLeases {
     return true
   }
 
+  #isLeftOver(key: string): boolean {
+    return this.#replicas?.every(address => key !== keyOf({ address, port: this.#endpoint.port })) ?? false
+  }
+
   /** Deletes the expired leases and returns the others. */
   *#removeExpired(leases: readonly StoreKeyValue[]): Flow<StoreKeyValue[]> {
     const { ctx, store } = this.#storage
@@ -92,7 +101,7 @@ export class ServerLeases {
       const previous = before.get(key)
       const sinceMs = previous?.revision === revision ? previous.sinceMs : nowMs
       this.#seen.set(key, { revision, sinceMs })
-      if (nowMs - sinceMs >= leaseDurationMs) {
+      if (nowMs - sinceMs >= leaseDurationMs || this.#isLeftOver(key)) {
         const compares = [{ key, target: 'mod', result: 'equal', operand: revision } as const]
         yield* store.txn({ compares, success: [{ type: 'delete', key }], failure: [] }, ctx.nowMs + renewTimeoutMs, true)
         ctx.log('the lease of an apiserver ran out', { server: key.slice(prefix.length) })
