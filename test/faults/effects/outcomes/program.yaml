@@ -102,5 +102,8 @@ slow:
   pod: "warning: calls to the host"
 slow-disk:
   control plane: effect
+stop:
+  kube-proxy: effect
+  kubelet: effect
 terminate:
   node: effect

@@ -92,5 +92,7 @@ slow:
   pod: "warning: calls"
 slow-disk:
   control plane: effect
+stop:
+  kubelet: effect
 terminate:
   node: effect

@@ -92,5 +92,7 @@ slow:
   pod: effect
 slow-disk:
   control plane: effect
+stop:
+  kubelet: effect
 terminate:
   node: effect

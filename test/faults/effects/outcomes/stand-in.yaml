@@ -102,5 +102,8 @@ slow:
   pod: effect
 slow-disk:
   control plane: effect
+stop:
+  kube-proxy: effect
+  kubelet: effect
 terminate:
   node: effect
