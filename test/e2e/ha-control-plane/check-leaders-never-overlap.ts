@@ -3,6 +3,9 @@
 //
 // A component calls only the API server of its own member, so the log that contains a request identifies the member
 // that sent it.
+//
+// A Lease is no fence, so this holds only for faults that kill the leader or keep it from writing until it has exited. A
+// leader that is paused and resumed does write beside its successor.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'

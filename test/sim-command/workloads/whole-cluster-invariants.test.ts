@@ -394,3 +394,12 @@ t.test('the cluster invariant checks accept valid histories and report invalid o
     else t.match(violations, [violates], name)
   }
 })
+
+t.test('once two controller managers have overlapped, a stale budget and a pod that is counted twice are allowed', async t => {
+  const staleBudget: readonly Change[] = [...evicted, ['poddisruptionbudgets/default/k', budget(1)]]
+  const overcounted: readonly Change[] = [['jobs/default/j', { spec: {}, status: { succeeded: 1 } }]]
+  for (const changes of [staleBudget, overcounted]) {
+    t.equal(checkClusterInvariants(historyFromChanges(changes), facts).length, 1)
+    t.strictSame(checkClusterInvariants(historyFromChanges(changes), { ...facts, firstOverlap: 0 }), [])
+  }
+})

@@ -78,6 +78,8 @@ export class ClusterRun {
   readonly #violations: RunViolation[] = []
   readonly #counts = new Map<ClusterEventName, number>()
   readonly #corruptedMachines = new Set<string>() // The machines whose disks a fault has corrupted.
+  readonly #leadingManagers = new Set<string>()
+  #firstOverlap: number | undefined
   #managerElections = 0 // How many times a controller-manager became the leader.
   /** The revision at which each controller first ended. The key '' stands for a failover of the whole controller-manager. */
   readonly #firstRestartRevisions = new Map<string, number>()
@@ -210,7 +212,8 @@ export class ClusterRun {
     const pods = computePodStats(this.#history)
     const firstRestartOf = (controller: string): number =>
       Math.min(...['', controller].map(name => this.#firstRestartRevisions.get(name) ?? Number.POSITIVE_INFINITY))
-    this.#violations.push(...checkClusterInvariants(this.#history, { firstRestartOf, indeterminateCreates: this.#indeterminateCreates }))
+    const facts = { firstRestartOf, firstOverlap: this.#firstOverlap, indeterminateCreates: this.#indeterminateCreates }
+    this.#violations.push(...checkClusterInvariants(this.#history, facts))
     const readResources = [...checkedResources, ...this.#kinds.map(({ resource }) => resource.plural)]
     this.#recorder.store = { resources: new Set(readResources), changes: [...this.#history.apiChanges(readResources, this.#recorder)] }
     this.#violations.push(...checkApi(this.#recorder, converged))
@@ -353,7 +356,9 @@ export class ClusterRun {
         return this.#count('machine lost')
       case 'started leading':
         if (this.#managerElections++ > 0) this.#recordRestart('')
-        return
+        return this.#recordLeader(address)
+      case 'child died':
+        return void this.#leadingManagers.delete(String(fields.address))
       case 'controller ended':
         this.#recordRestart(String(fields.controller))
         return this.#count('controller failover')
@@ -365,6 +370,13 @@ export class ClusterRun {
         return this.#addViolation(clusterGuarantees.noFailure, `${address} at ${atUs} us: ${event} ${JSON.stringify(fields)}`)
       default:
     }
+  }
+
+  /** A manager exits when it stops leading, so any earlier leader that still runs believes that it leads. */
+  #recordLeader(address: string): void {
+    const hasRival = [...this.#leadingManagers].some(other => other !== address && this.#world.isRunning(other))
+    if (hasRival) this.#firstOverlap ??= this.#history.revision
+    this.#leadingManagers.add(address)
   }
 
   #recordRestart(controller: string): void {

@@ -22,20 +22,21 @@ interface AdmittedEviction {
   readonly uid: string
 }
 
-export const checkDisruptionBudgets: InvariantCheck = history => {
+export const checkDisruptionBudgets: InvariantCheck = (history, { firstOverlap = Number.POSITIVE_INFINITY }) => {
   const budgets = new Map<string, { readonly revision: number; readonly state: PodDisruptionBudget | undefined }[]>()
   for (const { key, revision, state } of history.objects<PodDisruptionBudget>('poddisruptionbudgets')) {
     const versions = budgets.get(key) ?? []
     budgets.set(key, versions)
     versions.push({ revision, state })
   }
-  return [...budgets].flatMap(([key, states]) => checkBudget(history, key, states))
+  return [...budgets].flatMap(([key, states]) => checkBudget(history, key, states, firstOverlap))
 }
 
 function checkBudget(
   history: ObjectHistory,
   key: string,
-  states: readonly { readonly revision: number; readonly state: PodDisruptionBudget | undefined }[]
+  states: readonly { readonly revision: number; readonly state: PodDisruptionBudget | undefined }[],
+  firstOverlap: number
 ): RunViolation[] {
   const violations: RunViolation[] = []
   const pods = history.objects<Pod>('pods')
@@ -57,6 +58,8 @@ function checkBudget(
         })
       continue
     }
+    // Two controllers have different views, so one can write a value from an older state than the other's.
+    if (revision > firstOverlap) continue
     if (disruptionsAllowed === 0 || old?.status?.disruptionsAllowed === disruptionsAllowed) continue
     const evicted = new Set(evictions.filter(eviction => eviction.revision <= revision).map(({ uid }) => uid))
     const requiredHealthy = Number(state.spec.minAvailable) + disruptionsAllowed

@@ -12,6 +12,11 @@ export interface ControllerFacts {
    * that it has not observed.
    */
   readonly firstRestartOf: (controller: string) => number
+  /**
+   * The revision at which a controller manager first led while its predecessor was still working, if that happened. A
+   * Lease is no fence, so Kubernetes then guarantees nothing that relies on a controller's memory.
+   */
+  readonly firstOverlap?: number | undefined
   /** The number of pod creations whose outcome the controller never learned, keyed by the owner's `namespace/name`. */
   readonly indeterminateCreates: ReadonlyMap<string, number>
 }
