@@ -11,13 +11,14 @@
 // The logic is in lib/kubernetes/controllers/leader-elected-controllers.ts.
 
 import { cryptoPort } from '../lib/io/crypto/index.js'
+import type { CandidateProtocol } from '../lib/kubernetes/client/index.js'
 import { type ControllerManagerConfig, LeaderElectedControllers, selectControllers } from '../lib/kubernetes/controllers/index.js'
 import type { Actor } from '../lib/runtime/actor/index.js'
 import { controller } from './controller.js'
 import type { GracefullyStoppable, NestedSupervisor } from './supervisor.js'
 
-/** These messages serve fault injection. All other work reaches the controller manager through the Kubernetes API. */
-export interface ControllerManagerProtocol extends NestedSupervisor, GracefullyStoppable {
+/** These messages serve fault injection and other candidates. All other work reaches the controller manager through the Kubernetes API. */
+export interface ControllerManagerProtocol extends CandidateProtocol, NestedSupervisor, GracefullyStoppable {
   /** Returns the addresses of all enabled controllers, whether or not they are running. */
   controllers(): readonly string[]
   /** Starts a controller at once, so that a fault can target it. Does nothing unless this manager is the leader. */
@@ -45,6 +46,7 @@ export const controllerManager: Actor<ControllerManagerProtocol, ControllerManag
   },
   on: {
     controllers: (_ctx, controllers) => controllers.addresses(),
+    identity: (_ctx, controllers) => controllers.identity,
     need: (_ctx, controllers, { address }) => controllers.startIfLeading(address),
     // kube-controller-manager 1.34 has no signal handler, so it exits without releasing its Lease.
     sigterm: ctx => ctx.stop('it was stopped'),

@@ -6,7 +6,7 @@
 // lib/kubernetes/scheduler: scheduler.ts makes the decisions, and loop/scheduling-loop.ts executes them.
 
 import { socketsPort } from '../lib/io/sockets/index.js'
-import { ApiClient, type ApiRef, LeaderElector } from '../lib/kubernetes/client/index.js'
+import { ApiClient, type ApiRef, type CandidateProtocol, LeaderElector } from '../lib/kubernetes/client/index.js'
 import { type GateConfig, gatesOf } from '../lib/kubernetes/feature-gates/index.js'
 import { type CandidateStart, candidateOf } from '../lib/kubernetes/names/index.js'
 import {
@@ -36,7 +36,7 @@ export interface SchedulerArgs extends CandidateStart {
   readonly election?: ElectionSettings
 }
 
-export interface SchedulerProtocol extends GracefullyStoppable {
+export interface SchedulerProtocol extends CandidateProtocol, GracefullyStoppable {
   /** Returns the number of pending pods in each section of the scheduling queue. */
   queued(): Readonly<Record<string, number>>
 }
@@ -60,15 +60,21 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
     const core = new Scheduler({ random: ctx.random, profiles, backOff, hasExtenders, gates: gatesOf(args.gates) })
     const extenders = createExtenders({ ctx, client, core, seenRevisions: () => informers.seen }, args.plugins ?? [], settings.extenders)
     const loop = new SchedulingLoop({ ctx, client, core, extenders, schedulerNames: profiles.map(profile => profile.schedulerName) })
+    const publishStatus = (): void => {
+      const { leading, leader, awaitedHolder } = elector
+      ctx.show({ leader: leading, holder: leading ? ctx.self : leader, ...(awaitedHolder !== '' && { waitsFor: awaitedHolder }) })
+    }
     const elector: LeaderElector = new LeaderElector(ctx, client, {
       name: 'kube-scheduler',
       ...settings.election,
       ...args.election,
       namespace: 'kube-system',
       candidate: candidateOf(ctx.self, args),
-      onStartedLeading: () => ctx.show({ leader: true, holder: ctx.self }),
+      component: profiles[0]?.schedulerName,
+      onStartedLeading: publishStatus,
       onStoppedLeading: reason => ctx.stop(`leadership lost: ${reason}`),
-      onNewLeader: holder => ctx.show({ leader: elector.leading, holder })
+      onNewLeader: publishStatus,
+      onAwaitedHolder: publishStatus
     })
     const informers = new SchedulerInformers(ctx, client, core)
     ctx.show({ leader: false, holder: '' })
@@ -77,8 +83,10 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
   },
   on: {
     queued: (_ctx, { core }) => core.queue.counts(),
+    identity: (_ctx, { elector }) => elector.identity,
     sigterm: (ctx, { elector }) => elector.resign(() => ctx.stop('it was stopped'))
   },
+  down: (_ctx, { elector }, actor) => elector.handleDown(actor),
   // The timers only wake the actor. The scheduling happens in `settled`, which runs afterwards.
   timers: {
     again: () => undefined,

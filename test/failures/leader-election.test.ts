@@ -3,8 +3,9 @@
 import t from 'tap'
 import { Cluster, inDefault, podOf } from './simulated-cluster.js'
 
-const leaseOf = (cluster: Cluster, component: string) =>
-  cluster.get(`/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-${component}`).spec
+const leasePath = (component: string) => `/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-${component}`
+const leaseOf = (cluster: Cluster, component: string) => cluster.get(leasePath(component)).spec
+const withStandbys = { nodes: 0, stores: 1, schedulers: 2, controllerManagers: 2 }
 
 for (const component of ['controller-manager', 'scheduler'])
   t.test(`a restarted ${component} has a new identity, and waits for its old Lease`, async t => {
@@ -61,4 +62,89 @@ t.test('a fault that needs a running controller waits until its manager leads ag
   cluster.inject('kill', 'controller-manager')
   cluster.wait(1)
   t.match(cluster.inject('kill', 'deployment-controller').done, /control-0\/deployment-controller/)
+})
+
+for (const [component, source] of [
+  ['controller-manager', 'kube-controller-manager'],
+  ['scheduler', 'default-scheduler']
+]) {
+  t.test(`advancing the clock passes the Lease of a dead ${component}, and each election has an Event`, async t => {
+    const cluster = new Cluster(withStandbys)
+    const holder = () => leaseOf(cluster, component).holderIdentity
+    const first = holder()
+    cluster.inject('kill', first, { stayDown: true })
+    cluster.wait(1)
+    cluster.advanceClock(10)
+    cluster.wait(1)
+    t.equal(holder(), first)
+    cluster.advanceClock(5)
+    cluster.wait(1)
+    t.not(holder(), first)
+    const { items } = cluster.get(`/api/v1/namespaces/kube-system/events?fieldSelector=involvedObject.name=kube-${component}`)
+    const common = { type: 'Normal', reason: 'LeaderElection', source: { component: source }, involvedObject: { kind: 'Lease' } }
+    t.hasStrict(
+      items,
+      [first, holder()].map(identity => ({ ...common, message: `${identity} became leader` }))
+    )
+  })
+
+  t.test(`advancing the clock does not depose a ${component} that is running, paused or cut off`, async t => {
+    const cluster = new Cluster(withStandbys)
+    const first = leaseOf(cluster, component).holderIdentity
+    for (const action of ['pause', 'partition', 'cut']) {
+      cluster.inject(action, action === 'pause' ? first : ['control-0', 'control-1'], { forMs: 5_000 })
+      cluster.wait(1)
+      cluster.advanceClock(60)
+      cluster.wait(10)
+      t.equal(leaseOf(cluster, component).holderIdentity, first, action)
+    }
+  })
+}
+
+t.test('advancing the clock passes the time until a standby notices a released Lease', async t => {
+  const cluster = new Cluster(withStandbys)
+  const first = leaseOf(cluster, 'scheduler').holderIdentity
+  cluster.inject('stop', first)
+  cluster.wait(0.1)
+  cluster.advanceClock(5)
+  cluster.wait(0.1)
+  t.notOk([first, '', undefined].includes(leaseOf(cluster, 'scheduler').holderIdentity))
+})
+
+t.test('a restarted component takes over as soon as it finds its old Lease deleted', async t => {
+  const cluster = new Cluster({ nodes: 0, stores: 1 })
+  cluster.inject('kill', 'scheduler')
+  cluster.wait(1)
+  cluster.request('DELETE', leasePath('scheduler'))
+  t.ok(cluster.until('the Lease exists', () => cluster.try('GET', leasePath('scheduler')).ok) <= 5)
+})
+
+t.test('a leader creates its deleted Lease again, and keeps running', async t => {
+  const cluster = new Cluster({ nodes: 0, stores: 1 })
+  const before = leaseOf(cluster, 'scheduler')
+  cluster.request('DELETE', leasePath('scheduler'))
+  cluster.wait(2.5)
+  const after = leaseOf(cluster, 'scheduler')
+  t.hasStrict(after, { holderIdentity: before.holderIdentity, leaseTransitions: 0 })
+  t.not(after.acquireTime, before.acquireTime)
+})
+
+t.test('a change to the metadata of a Lease does not count as a renewal', async t => {
+  const cluster = new Cluster(withStandbys)
+  const first = leaseOf(cluster, 'scheduler').holderIdentity
+  cluster.inject('pause', first)
+  for (let seconds = 0; seconds < 24; seconds += 3) {
+    cluster.request('PATCH', leasePath('scheduler'), { metadata: { annotations: { at: String(seconds) } } })
+    cluster.wait(3)
+  }
+  t.not(leaseOf(cluster, 'scheduler').holderIdentity, first)
+})
+
+t.test('a new leader renews its Lease at once', async t => {
+  const cluster = new Cluster({ nodes: 0, stores: 1 })
+  cluster.inject('kill', 'scheduler')
+  cluster.until('the Lease has a new holder', () => leaseOf(cluster, 'scheduler').leaseTransitions === 1)
+  cluster.wait(0.1)
+  const { acquireTime, renewTime } = leaseOf(cluster, 'scheduler')
+  t.ok(renewTime > acquireTime)
 })

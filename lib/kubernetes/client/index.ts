@@ -20,7 +20,7 @@ export {
   type ResourceUsage,
   usageWindowMs
 } from './kubelet-protocol.js'
-export { type ElectionTiming, LeaderElector } from './leader-elector.js'
+export { type CandidateProtocol, type ElectionTiming, LeaderElector } from './leader-elector.js'
 export { forEachPage } from './pager.js'
 export { formatQuery, groupResource, type ObjectName, type Resource, resourcePath, resources } from './resource.js'
 export {

@@ -5,15 +5,26 @@
 //
 // As upstream, there is no fencing. A leader that was paused past its Lease works beside its successor until its renewals
 // have failed for that long.
+//
+// The Lease of a holder that is known to be dead also expires on the cluster clock, so that tests need not wait for it.
 
-import { delay, type Flow, type FlowHandle, sleep } from '../../runtime/actor/index.js'
+import { ask, type Context, delay, type Flow, type FlowHandle, type Ref, sleep } from '../../runtime/actor/index.js'
 import { assert } from '../../runtime/std/index.js'
 import type { Lease, LeaseSpec } from '../kinds/index.js'
 import type { Candidate } from '../names/index.js'
 import { formatMicroTime } from '../object/index.js'
 import type { ApiClient, ClientContext } from './api-client.js'
 import { BackOff } from './back-off.js'
+import { EventRecorder } from './event-recorder.js'
 import { resourcePath, resources } from './resource.js'
+
+/** The actor of a candidate must handle this message, and pass the exits of other actors to `handleDown`. */
+export interface CandidateProtocol {
+  /** Returns the identity of the incarnation that runs at this address. */
+  identity(): string
+}
+
+type ElectorContext = ClientContext & Pick<Context<unknown>, 'monitor'>
 
 export interface ElectionTiming {
   readonly leaseDurationMs?: number // This must be a whole number of seconds.
@@ -27,6 +38,8 @@ export interface LeaderElectorOptions extends ElectionTiming {
   readonly namespace: string
   readonly name: string
   readonly candidate: Candidate
+  /** The source of the LeaderElection Event. Without it, no Event is recorded. */
+  readonly component?: string | undefined
   /**
    * Called on becoming leader. `isFailover` is true if there was a previous leader, which may have been an earlier
    * incarnation of this candidate.
@@ -35,29 +48,41 @@ export interface LeaderElectorOptions extends ElectionTiming {
   /** Called on losing leadership, where upstream's components exit. The elector campaigns again only after `start` is called. */
   readonly onStoppedLeading: (reason: string) => void
   readonly onNewLeader?: (leader: string) => void
+  /** Called when `awaitedHolder` has changed. */
+  readonly onAwaitedHolder?: () => void
 }
 
 const electionDefaults = { leaseDurationMs: 15_000, renewDeadlineMs: 10_000, retryPeriodMs: 2_000 } as const
 
 const encoder = new TextEncoder()
 const backOffBaseMs = 20
+const identityTimeoutMs = 1_000
 const jitterFactor = 1.2 // As in client-go, a candidate's retry period is extended by up to this multiple of the period.
 
+/** As in client-go, only a change of the spec counts as a renewal. */
+const recordOf = ({ spec }: Lease): string => JSON.stringify(spec ?? {})
+
 export class LeaderElector {
-  readonly #ctx: ClientContext
+  readonly #ctx: ElectorContext
   readonly #client: ApiClient
   readonly #options: LeaderElectorOptions & typeof electionDefaults
   #campaignFlow: FlowHandle | undefined
   #resignation: FlowHandle | undefined
   #leading = false
-  /** True once the Lease of an earlier incarnation may be taken. */
-  #hasOutlivedPredecessor: boolean
-  /** `atMs` is when this version of the lease was first observed, on the real clock. */
-  #observedLease: { readonly lease: Lease; readonly atMs: number } | undefined
+  /** True while the campaign sleeps between two attempts, and so may be restarted. */
+  #isStandingBy = false
+  #awaitedHolder = ''
+  /** The address of the holder whose exit will be reported. */
+  #monitored: string | undefined
+  #outwaitFlow: FlowHandle | undefined
+  /** The record of a dead holder that has expired on the cluster clock. */
+  #outwaitedRecord: string | undefined
+  /** `atMs` is when the lease's current record was first observed, on the real clock. */
+  #observedLease: { readonly lease: Lease; readonly record: string; readonly atMs: number } | undefined
   #observedLeader = ''
   #isFailover = false
 
-  constructor(ctx: ClientContext, client: ApiClient, options: LeaderElectorOptions) {
+  constructor(ctx: ElectorContext, client: ApiClient, options: LeaderElectorOptions) {
     const resolved = { ...electionDefaults, ...options } as LeaderElectorOptions & typeof electionDefaults
     assert(resolved.leaseDurationMs > resolved.renewDeadlineMs, 'leaseDuration must be greater than renewDeadline')
     assert(resolved.renewDeadlineMs > jitterFactor * resolved.retryPeriodMs, 'renewDeadline must be greater than retryPeriod*JitterFactor')
@@ -65,7 +90,6 @@ export class LeaderElector {
     this.#ctx = ctx
     this.#client = client
     this.#options = resolved
-    this.#hasOutlivedPredecessor = !options.candidate.isRestart
   }
 
   /** Whether this candidate believes that it leads. */
@@ -75,6 +99,23 @@ export class LeaderElector {
 
   get leader(): string {
     return this.#observedLease?.lease.spec?.holderIdentity ?? ''
+  }
+
+  /** The holder whose Lease must expire or be released before this candidate can lead, or an empty string. */
+  get awaitedHolder(): string {
+    return this.#awaitedHolder
+  }
+
+  get identity(): string {
+    return this.#options.candidate.identity
+  }
+
+  handleDown(actor: string): void {
+    if (actor !== this.#monitored) return
+    this.#monitored = undefined
+    if (this.#leading) return
+    this.#outwaitFlow?.cancel()
+    this.#outwaitFlow = this.#ctx.run(this.#outwaitDeadHolder())
   }
 
   start(): void {
@@ -118,9 +159,10 @@ export class LeaderElector {
     const { retryPeriodMs, candidate, onStartedLeading, onStoppedLeading } = this.#options
     yield* this.#acquire()
     this.#leading = true
+    this.#outwaitFlow?.cancel()
+    this.#recordElection()
     onStartedLeading(this.#isFailover)
-    do yield* sleep('real', retryPeriodMs)
-    while (yield* this.#renewBeforeDeadline())
+    while (yield* this.#renewBeforeDeadline()) yield* sleep('real', retryPeriodMs)
     this.#leading = false
     // Clear the handle first, because the `onStoppedLeading` callback may start a new campaign.
     this.#campaignFlow = undefined
@@ -128,22 +170,90 @@ export class LeaderElector {
     onStoppedLeading(isTaken ? `${this.leader} holds the lease` : 'the lease was not renewed in time')
   }
 
+  /** client-go also records "stopped leading", but the process exits before that Event is sent. */
+  #recordElection(): void {
+    const { component, candidate } = this.#options
+    const lease = this.#observedLease?.lease
+    if (component === undefined || lease === undefined) return
+    new EventRecorder(this.#ctx, this.#client, { component }).event(
+      lease,
+      'Normal',
+      'LeaderElection',
+      `${candidate.identity} became leader`
+    )
+  }
+
   *#acquire(): Flow<void> {
-    const { retryPeriodMs, renewDeadlineMs, leaseDurationMs, restartWaitMs = leaseDurationMs, candidate } = this.#options
+    const { retryPeriodMs, renewDeadlineMs } = this.#options
     const backOff = new BackOff({ baseMs: backOffBaseMs, maxMs: retryPeriodMs }, this.#ctx.random)
     while (!(yield* this.#acquireOrRenew(this.#ctx.nowMs + renewDeadlineMs))) {
-      if (!this.#isHeldByOther()) {
-        // The lease is free but could not be acquired. Retry soon, because its namespace may not exist yet while the cluster starts.
-        yield* sleep('real', backOff.nextMs())
-      } else if (candidate.isOwn(this.leader)) {
-        // The earlier incarnation is known to be dead, so it is safe to let `settled()` and `clock advance` pass this time.
-        yield* delay(restartWaitMs)
-        this.#hasOutlivedPredecessor = true
-      } else {
+      if (this.#isHeldByOther()) {
         backOff.reset()
-        yield* sleep('real', Math.min(this.#expiresInMs(), retryPeriodMs * (1 + jitterFactor * this.#ctx.random())))
+        this.#setAwaitedHolder(this.leader)
+        this.#followHolder()
+        yield* this.#standBy(Math.min(this.#expiresInMs(), retryPeriodMs * (1 + jitterFactor * this.#ctx.random())))
+      } else {
+        // The lease is free but could not be acquired. Retry soon, because its namespace may not exist yet while the cluster starts.
+        this.#setAwaitedHolder('')
+        yield* sleep('real', backOff.nextMs())
       }
     }
+    this.#setAwaitedHolder('')
+  }
+
+  *#standBy(waitMs: number): Flow<void> {
+    this.#isStandingBy = true
+    try {
+      yield* sleep('real', waitMs)
+    } finally {
+      this.#isStandingBy = false
+    }
+  }
+
+  #setAwaitedHolder(holder: string): void {
+    if (holder === this.#awaitedHolder) return
+    this.#awaitedHolder = holder
+    this.#options.onAwaitedHolder?.()
+  }
+
+  /** Makes sure that this candidate learns when the holder is dead, if the holder runs in this process. */
+  #followHolder(): void {
+    const address = this.#options.candidate.addressOf(this.leader)
+    if (address === undefined || address === this.#monitored || this.#outwaitFlow?.done === false) return
+    if (address === this.#ctx.self) this.#outwaitFlow = this.#ctx.run(this.#outwaitDeadHolder())
+    else {
+      this.#monitored = address
+      this.#ctx.monitor(address)
+    }
+  }
+
+  /**
+   * Waits for a dead holder's Lease on the cluster clock, beside the campaign, so that `settled()` and `clock advance` pass
+   * that time. This cannot depose a live leader, because it applies only to a record that was read before its holder was found dead.
+   */
+  *#outwaitDeadHolder(): Flow<void> {
+    const { namespace, name, candidate, retryPeriodMs, renewDeadlineMs, leaseDurationMs, restartWaitMs = leaseDurationMs } = this.#options
+    const read = yield* this.#client.get(resources.leases, { namespace, name }, this.#callOptions(this.#ctx.nowMs + renewDeadlineMs))
+    if (!read.ok) return
+    const holder = read.value.spec?.holderIdentity ?? ''
+    if (holder !== '' && !(yield* this.#isDead(holder))) return
+    const durationMs = candidate.isOwn(holder) ? restartWaitMs : (read.value.spec?.leaseDurationSeconds ?? 0) * 1000
+    // A released Lease only has to wait for the next attempt.
+    yield* delay(holder === '' ? retryPeriodMs * (1 + jitterFactor) : durationMs)
+    this.#outwaitedRecord = recordOf(read.value)
+    if (!this.#isStandingBy) return
+    this.#campaignFlow?.cancel()
+    this.start()
+  }
+
+  /** A holder that is paused, cut off or without power does not respond, and so counts as alive. */
+  *#isDead(holder: string): Flow<boolean> {
+    const { candidate } = this.#options
+    const address = candidate.addressOf(holder)
+    if (address === undefined || holder === candidate.identity) return false
+    if (address === this.#ctx.self) return true
+    const reply = yield* ask(address as Ref<CandidateProtocol>, identityTimeoutMs, 'identity')
+    return reply.ok ? reply.value !== holder : reply.error.code === 'unreachable'
   }
 
   /** As in client-go, the deadline counts from the first attempt, and the leader keeps trying even if another candidate holds the lease. */
@@ -158,10 +268,10 @@ export class LeaderElector {
     return false
   }
 
-  /** As in client-go, the leader optimistically updates its cached copy of the lease, and reads the lease only if that write fails. */
+  /** As in client-go, the leader optimistically updates its cached copy of the lease, and reads it only if that has expired or the write fails. */
   *#renew(deadlineMs: number): Flow<boolean> {
     const isHolder = this.leader === this.#options.candidate.identity
-    if (isHolder && (yield* this.#write(this.#observedLease?.lease, deadlineMs))) return true
+    if (isHolder && this.#expiresInMs() > 0 && (yield* this.#write(this.#observedLease?.lease, deadlineMs))) return true
     return yield* this.#acquireOrRenew(deadlineMs)
   }
 
@@ -191,7 +301,7 @@ export class LeaderElector {
     const { namespace, name } = this.#options
     if (this.#ctx.nowMs >= deadlineMs) return false
     const options = this.#callOptions(deadlineMs)
-    const spec = { ...old?.spec, ...this.#buildLeaseSpec(old && (old.spec ?? {})) }
+    const spec = this.#buildLeaseSpec(old && (old.spec ?? {}))
     const written =
       old === undefined
         ? yield* this.#client.create(resources.leases, { metadata: { namespace, name }, spec }, options)
@@ -204,7 +314,8 @@ export class LeaderElector {
   #isHeldByOther(): boolean {
     const { candidate } = this.#options
     if (this.leader === '' || this.leader === candidate.identity) return false
-    return candidate.isOwn(this.leader) ? !this.#hasOutlivedPredecessor : this.#expiresInMs() > 0
+    if (candidate.isOwn(this.leader) && !candidate.isRestart) return false
+    return this.#expiresInMs() > 0 && this.#observedLease?.record !== this.#outwaitedRecord
   }
 
   #expiresInMs(): number {
@@ -227,8 +338,9 @@ export class LeaderElector {
   }
 
   #observe(lease: Lease): void {
-    if (this.#observedLease?.lease.metadata.resourceVersion !== lease.metadata.resourceVersion)
-      this.#observedLease = { lease, atMs: this.#ctx.nowMs }
+    const record = recordOf(lease)
+    const atMs = this.#observedLease?.record === record ? this.#observedLease.atMs : this.#ctx.nowMs
+    this.#observedLease = { lease, record, atMs }
     const leader = lease.spec?.holderIdentity ?? ''
     if (leader === this.#observedLeader) return
     this.#observedLeader = leader

@@ -59,10 +59,16 @@ export class LeaderElectedControllers {
       namespace: 'kube-system',
       name: 'kube-controller-manager',
       candidate: candidateOf(ctx.self, config),
+      component: 'kube-controller-manager',
       onStartedLeading: isFailover => this.#handleStartedLeading(isFailover),
       onStoppedLeading: reason => ctx.stop(`leadership lost: ${reason}`),
-      onNewLeader: leader => this.#handleObservedLeader(leader)
+      onNewLeader: leader => this.#handleObservedLeader(leader),
+      onAwaitedHolder: () => this.#publishStatus()
     })
+  }
+
+  get identity(): string {
+    return this.#elector.identity
   }
 
   /** Joins the election, and starts the controllers that need no Lease. */
@@ -94,6 +100,7 @@ export class LeaderElectedControllers {
   }
 
   handleDeath(address: string, reason: string): void {
+    this.#elector.handleDown(address)
     const definition = this.#supervisor.recordDeath(address)
     if (definition === undefined) return
     // A death notification from another thread may be about the previous manager's controller at the same address. Our
@@ -140,6 +147,7 @@ export class LeaderElectedControllers {
     this.#ctx.show({
       leader: this.#elector.leading,
       ...(this.#elector.leading && { controllers: this.#supervisor.runningCount }),
+      ...(this.#elector.awaitedHolder !== '' && { waitsFor: this.#elector.awaitedHolder }),
       ...(down !== '' && { down }),
       ...(this.#remoteLeader && { holder: this.#remoteLeader })
     })

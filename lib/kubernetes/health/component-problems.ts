@@ -81,7 +81,10 @@ export function missingLeaderProblems(components: readonly ComponentState[], act
     ({ address, state, facts }) =>
       state === 'running' && (facts.role === 'leader' || facts.leader === true || isHeldByOtherMember(facts.holder, address))
   )
-  return replicas.length === 0 || hasLeader ? [] : [{ subject: actorName, level: 'waiting', text: `${actorName} has no leader` }]
+  if (replicas.length === 0 || hasLeader) return []
+  const holder = replicas.find(({ state, facts }) => state === 'running' && facts.waitsFor !== undefined)?.facts.waitsFor
+  const detail = holder === undefined ? {} : { detail: `${holder} still holds the Lease; a new leader follows when it expires` }
+  return [{ subject: actorName, level: 'waiting', text: `${actorName} has no leader`, ...detail }]
 }
 
 /**

@@ -25,16 +25,24 @@ export interface Candidate {
   readonly identity: string
   /** Returns whether a Lease's holder is this candidate, or an earlier incarnation of it. */
   isOwn(holder: string): boolean
+  /** Returns the address of a Lease's holder, if that is a replica of this component in this process. */
+  addressOf(holder: string): string | undefined
   /** If false, an earlier incarnation ended with the whole cluster, and its Lease need not be waited for. */
   readonly isRestart: boolean
 }
 
 /** Each restart gets a new identity, as upstream's components append a new UUID to their hostname. */
 export function candidateOf(address: string, { startId, restarts = 0 }: CandidateStart): Candidate {
-  const first = startId === undefined ? address : `${address}_${startId}`
+  const firstIdentityOf = (actor: string): string => (startId === undefined ? actor : `${actor}_${startId}`)
+  const first = firstIdentityOf(address)
   return {
     identity: restarts === 0 ? first : `${first}_${restarts}`,
     isOwn: holder => holder === first || holder.startsWith(`${first}_`),
+    addressOf(holder) {
+      const replica = holder.split('/', 1)[0] + address.slice(address.indexOf('/'))
+      const isReplica = holder === firstIdentityOf(replica) || holder.replace(/_\d+$/, '') === firstIdentityOf(replica)
+      return isReplica && memberOf(replica) === memberOf(address) ? replica : undefined
+    },
     isRestart: restarts > 0
   }
 }
