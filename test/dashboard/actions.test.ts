@@ -39,8 +39,9 @@ t.test('every fault in the catalogue is offered, and only for targets that it ca
   const faultNamesFor = targetKind => faultsFor(targetKind).map(({ name }) => name)
   const offered = ['machine', 'member', 'node', 'pod', 'api'].flatMap(faultNamesFor)
   t.strictSame(
-    catalogue.filter(({ name, endsFaults }) => endsFaults !== true && !offered.includes(name)),
-    []
+    catalogue.filter(({ name, endsFaults }) => endsFaults !== true && !offered.includes(name)).map(({ name }) => name),
+    ['stop'],
+    'only `stop` is missing, because no form targets a single component'
   )
   t.strictSame(
     ['machine', 'node', 'pod'].map(targetKind =>

@@ -24,7 +24,10 @@ t.test('settled() passes the time of the Lease that a standby waits for, and `st
   t.equal(await holder(), first, 'a live leader keeps its Lease')
   await cluster.chaos.kill(first, { stayDown: true })
   const { stdout } = await runNode([command, 'status', '--data-dir', cluster.dataDir])
-  t.match(stdout, new RegExp(`scheduler has no leader\\s+${first} still holds the Lease; a new leader follows when it expires`))
+  t.match(
+    stdout.replace(/\s+/g, ' '),
+    new RegExp(`scheduler has no leader ${first} still holds the Lease; a new leader follows when it expires`)
+  )
   await cluster.client.apply(pod)
   await cluster.settled({ timeoutMs: 120_000 })
   t.equal((await cluster.client.until(pod, Boolean)).spec.nodeName, 'worker-1')

@@ -173,7 +173,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     parts: [
       ...['context', 'resources', 'storage', 'remote', 'authentication', 'request', 'authorization', 'audit', 'flowcontrol', 'aggregation'],
       ...['crd', 'apply', 'real-nodes', 'admission', 'verbs', 'subresources', 'virtual', 'monitoring', 'discovery', 'bootstrap', 'filters'],
-      ...['faults', 'options', 'component-wiring']
+      ...['faults', 'options', 'graceful-shutdown', 'component-wiring']
     ]
   },
   'lib/kubernetes/scheduler': {

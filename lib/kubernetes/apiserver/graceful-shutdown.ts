@@ -5,7 +5,8 @@
 
 import { httpPort } from '../../io/http/index.js'
 import { ask, type Flow, type Rejection, reject, sleep } from '../../runtime/actor/index.js'
-import { type ApiRequest, pingPath } from '../client/index.js'
+import type { ApiRequest } from '../client/index.js'
+import { pingPath } from '../names/index.js'
 import type { ServerContext } from './context/actor-protocol.js'
 
 /** Upstream gives up on the Endpoints after two intervals of its reconciler. */

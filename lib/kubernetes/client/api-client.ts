@@ -6,6 +6,7 @@
 
 import { ask, type Context, type Failure, type Flow, type Outcome, open, type Source } from '../../runtime/actor/index.js'
 import { escapeForYaml } from '../../runtime/std/index.js'
+import { pingPath } from '../names/index.js'
 import {
   type ApiList,
   type ApiObject,
@@ -17,7 +18,7 @@ import {
   JsonMembers,
   withoutNulls
 } from '../object/index.js'
-import { type ApiRef, type ApiRequest, type ApiResponse, type MetadataOnlyMode, pingPath } from './api-protocol.js'
+import type { ApiRef, ApiRequest, ApiResponse, MetadataOnlyMode } from './api-protocol.js'
 import { BackOff } from './back-off.js'
 import { formatQuery, type ObjectName, type Query, type Resource, resourcePath, resources } from './resource.js'
 import { type ApiError, type ApiResult, failed, isStatus, ok, statusError, transportError } from './result.js'

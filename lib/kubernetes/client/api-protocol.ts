@@ -13,9 +13,6 @@ export interface ApiProtocol {
 }
 export type ApiRef = Ref<ApiProtocol>
 
-/** A client requests this path where client-go would ping its HTTP/2 connection. */
-export const pingPath = '/livez?exclude=etcd'
-
 /**
  * If this is true, a list or watch may return only each object's `kind`, `apiVersion` and `metadata`.
  *

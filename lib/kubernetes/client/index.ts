@@ -3,7 +3,6 @@
 
 export { ApiClient, type ClientContext } from './api-client.js'
 export type { ApiProtocol, ApiRef, ApiRequest, ApiResponse } from './api-protocol.js'
-export { pingPath } from './api-protocol.js'
 export { BackOff } from './back-off.js'
 export { EventRecorder, referenceOf } from './event-recorder.js'
 export { Informer, type InformerOptions } from './informer.js'
