@@ -238,7 +238,7 @@ export class Cluster implements ControlledCluster {
   /**
    * Resolves when the API serves, the controllers and the scheduler have leaders, and every node is Ready. Rejects
    * immediately if a component reports that it cannot start. The timeout only counts time without progress, because
-   * clusters are merely slow when many start at once.
+   * clusters are merely slow when many start at once. It also resolves if the API serves, but a webhook blocks the rest.
    */
   async ready(onProgress: (step: string) => void = () => undefined, timeoutMs = readyTimeoutMs): Promise<void> {
     const machines = this.topology.machines.filter(({ name }) => this.#faults?.host.isTerminated(name) !== true)

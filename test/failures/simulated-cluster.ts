@@ -91,3 +91,21 @@ export const podOf = (name: string, spec = {}) => ({
   metadata: { name },
   spec: { containers: [{ name: 'main', image: 'nginx' }], ...spec }
 })
+
+const configurationsOf = (kind: string): string => `/apis/admissionregistration.k8s.io/v1/${kind}webhookconfigurations`
+
+/** Adds a webhook whose Service does not exist, so that every write to these resources fails. */
+export function addDeadWebhook(cluster: Cluster, resources: readonly string[], kind = 'validating'): void {
+  const webhook = {
+    name: 'dead.example.com',
+    clientConfig: { service: { namespace: 'default', name: 'dead' } },
+    rules: [{ apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources }],
+    admissionReviewVersions: ['v1'],
+    sideEffects: 'None'
+  }
+  cluster.request('POST', configurationsOf(kind), { metadata: { name: 'dead' }, webhooks: [webhook] })
+}
+
+export function removeDeadWebhook(cluster: Cluster, kind = 'validating'): void {
+  cluster.request('DELETE', `${configurationsOf(kind)}/dead`)
+}

@@ -30,6 +30,7 @@ export async function up(options: UpOptions, program: readonly string[] = []): P
     await cluster.stop()
     throw error
   })
+  warnOfWebhook(cluster)
   if (program.length > 0) return runProgram(cluster, program)
   const connectionInfo: ConnectionInfo = {
     kubernetesVersion: cluster.config.kubernetesVersion,
@@ -52,6 +53,13 @@ export async function up(options: UpOptions, program: readonly string[] = []): P
   await cluster.ended
   if (cluster.expulsionReason !== undefined) throw new Error(cluster.expulsionReason)
   process.exit(0)
+}
+
+/** A webhook that rejects the components' writes does not fail the start, because deleting it needs the API. */
+function warnOfWebhook({ topology, runtime }: Cluster): void {
+  const servers = topology.machines.flatMap(({ children }) => children.filter(({ actor }) => actor === 'apiserver'))
+  const facts = servers.map(({ address }) => runtime.facts.of(address)).find(published => published?.webhookBlocksStart === true)
+  if (facts !== undefined) writeError(`${wrapOnTerminal(`warning: ${facts.webhookProblem}`, process.stderr)}\n`)
 }
 
 /** The cluster keeps running if reporting fails. */

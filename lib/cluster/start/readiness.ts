@@ -60,6 +60,13 @@ export class ClusterReadiness {
     )
   }
 
+  /** Describes a webhook that rejects the writes of Leases or Nodes, once all API servers serve the request that deletes it. */
+  get blockingWebhook(): string | undefined {
+    const servers = this.#controlPlane.filter(({ actor }) => actor === 'apiserver').map(({ address }) => this.#factsOf(address))
+    if (!servers.every(facts => facts?.ready === true)) return undefined
+    return servers.find(facts => facts?.webhookBlocksStart === true)?.webhookProblem?.toString()
+  }
+
   get missing(): string {
     const unready = this.#kubelets.filter(address => !this.#isReady(address))
     const unmet = this.#controlPlaneRequirements().flatMap(({ name, isMet }) => (isMet ? [] : [`not yet: ${name}`]))

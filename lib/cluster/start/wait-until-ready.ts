@@ -1,4 +1,6 @@
 // Waits until a cluster is ready, reports progress, and gives up as soon as the start is known to have failed.
+//
+// A cluster that an admission webhook blocks counts as started once its API serves, because only the user can unblock it.
 
 import type { Runtime } from '../../runtime/threads/index.js'
 import type { MachineSpec } from '../../topology/index.js'
@@ -20,6 +22,9 @@ interface WaitOptions {
   readonly signal: AbortSignal
 }
 
+/** How long a webhook may reject writes before the wait ends. Its own pod may be about to start. */
+const webhookPatienceMs = 3_000
+
 /** Resolves with the failure if the start fails, and with undefined once the cluster is ready or the signal is aborted. */
 export function waitUntilReady(options: WaitOptions): Promise<StartupFailure | undefined> {
   const { board, machines, knownMembers, stores, onProgress, timeoutMs, signal } = options
@@ -29,6 +34,11 @@ export function waitUntilReady(options: WaitOptions): Promise<StartupFailure | u
   const readiness = new ClusterReadiness({ machines }, factsOf, stores)
   const failures = new StartupFailureDetector(children, knownMembers, factsOf)
   return new Promise(resolve => {
+    let webhookTimer: NodeJS.Timeout | undefined
+    const onWebhookTimeout = (): void => {
+      webhookTimer = undefined
+      if (readiness.blockingWebhook !== undefined) finish()
+    }
     const check = (): void => {
       for (const name of readiness.takeNewMilestones()) {
         timer.refresh()
@@ -38,6 +48,7 @@ export function waitUntilReady(options: WaitOptions): Promise<StartupFailure | u
         for (const warning of failures.warnings) onProgress(warning)
         finish()
       } else if (failures.fatal !== undefined) finish(failures.fatal)
+      else if (readiness.blockingWebhook !== undefined) webhookTimer ??= setTimeout(onWebhookTimeout, webhookPatienceMs)
     }
     const onFactsChange = (address: string): void => {
       failures.handleFactsChange(address)
@@ -55,6 +66,7 @@ export function waitUntilReady(options: WaitOptions): Promise<StartupFailure | u
     const onAbort = (): void => finish()
     const finish = (failure?: StartupFailure): void => {
       clearTimeout(timer)
+      clearTimeout(webhookTimer)
       signal.removeEventListener('abort', onAbort)
       for (const stop of subscriptions) stop()
       resolve(failure)

@@ -5,6 +5,7 @@ import { AdmissionChain } from './admission/chain.js'
 import type { PluginContext } from './admission/plugin.js'
 import { podsMaxDefault } from './admission/plugins/pod-limit.js'
 import { plugins } from './admission/plugins.js'
+import { WebhookRejections } from './admission/webhooks/track-rejected-component-writes.js'
 import type { AggregationContext } from './aggregation/proxy.js'
 import { RemoteApiServices } from './aggregation/remote-api-services.js'
 import type { Scheme } from './apply/cross-version-ownership.js'
@@ -61,6 +62,7 @@ export function createComponents(ctx: ServerContext, options: ServerOptions) {
     keyedQueue,
     joins,
     ranges,
+    webhookRejections: new WebhookRejections(reader),
     podsMax: options.limits?.podsMax ?? podsMaxDefault,
     mountsTokens: authentication.signingKey !== undefined,
     isPlain

@@ -58,9 +58,14 @@ const listenTriesMax = 100
 
 export function* runApiServerStartup(ctx: ServerContext, server: ApiServer, options: ApiServerStartupOptions): Flow<void> {
   let facts: ActorFacts = {}
+  let webhookFacts: ActorFacts = {}
   const publish = (newFacts: ActorFacts): void => {
     facts = { ...facts, ...newFacts }
-    ctx.show(facts)
+    ctx.show({ ...facts, ...webhookFacts })
+  }
+  server.components.pluginContext.webhookRejections.onChange = newFacts => {
+    webhookFacts = newFacts
+    publish({})
   }
   server.components.registry.newerFeatures.onChange = (laterVersion, names) => publish({ laterVersion, laterFeatures: names.join(' ') })
 

@@ -5,7 +5,14 @@
 
 import { machineOf } from '../../runtime/actor/index.js'
 import type { Problem } from './cluster-status.js'
-import { type ComponentState, componentProblems, expectedComponents, missingLeaderProblems, quorumLoss } from './component-problems.js'
+import {
+  type ComponentState,
+  componentProblems,
+  expectedComponents,
+  missingLeaderProblems,
+  quorumLoss,
+  webhookProblems
+} from './component-problems.js'
 import { describeLinks } from './link-fault-descriptions.js'
 import { buildOwnershipGraph, isWorkload, type OwnershipNode, type StoredObject, worstHealthOf } from './ownership-tree.js'
 
@@ -31,6 +38,7 @@ export function problemsOf({ components: allComponents, cuts, slowMs, objects }:
     ...(loss === undefined
       ? missingLeaderProblems(components, 'store')
       : [bad(quorumSubject, `the store has lost its quorum: ${loss}`, 'Writes fail, and the state of objects may be out of date.')]),
+    ...webhookProblems(components),
     ...componentProblems(components),
     ...['controller-manager', 'scheduler'].flatMap(component => missingLeaderProblems(components, component)),
     ...[...describeLinks(machines, cuts, 'cut off from'), ...describeLinks(machines, Object.keys(slowMs), 'slow to reach')].map(text =>

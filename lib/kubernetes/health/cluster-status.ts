@@ -63,7 +63,7 @@ export interface ExternalNodeLine {
 }
 
 export interface Problem {
-  /** The affected machine, actor, component or object (such as `deployments/default/web`), or one of `quorum`, `network` and `api`. */
+  /** The affected machine, actor, component or object (such as `deployments/default/web`), or one of `quorum`, `network`, `webhook` and `api`. */
   readonly subject: string
   /** A `bad` problem does not resolve by itself; a `waiting` one may. */
   readonly level: 'bad' | 'waiting'

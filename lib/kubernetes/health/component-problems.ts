@@ -75,6 +75,14 @@ function problemsWith({ address, actor, state, facts }: ComponentState, neighbou
   ]
 }
 
+/** Returns the admission webhook that rejects the components' writes. Only one is reported, although API servers may describe several. */
+export function webhookProblems(components: readonly ComponentState[]): Problem[] {
+  const reports = components.flatMap(({ state, facts }) => (state === 'running' && facts.webhookProblem !== undefined ? [facts] : []))
+  const worst = reports.find(({ webhookBlocksStart }) => webhookBlocksStart === true) ?? reports[0]
+  if (worst === undefined) return []
+  return [{ subject: 'webhook', level: 'bad', text: String(worst.webhookProblem), detail: String(worst.webhookError) }]
+}
+
 export function missingLeaderProblems(components: readonly ComponentState[], actorName: string): Problem[] {
   const replicas = components.filter(({ actor }) => actor === actorName)
   const hasLeader = replicas.some(

@@ -13,6 +13,7 @@ import type { AuthorizationContext } from '../authorization/authorizer.js'
 import type { ResourceCall } from '../request/resource-request-and-response.js'
 import type { KeyedQueue } from '../storage/queue-writes-to-shared-objects.js'
 import type { ServiceRanges } from './services/look-up-ranges-and-ips.js'
+import type { WebhookRejections } from './webhooks/track-rejected-component-writes.js'
 
 export type Operation = 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT'
 
@@ -40,6 +41,7 @@ export interface PluginContext extends Scheme {
   readonly keyedQueue: KeyedQueue
   readonly joins: ParallelFlows
   readonly ranges: ServiceRanges
+  readonly webhookRejections: WebhookRejections
   /** The maximum number of pods in the whole cluster. */
   readonly podsMax: number
   /** The server has a key to sign the tokens of service accounts with. */

@@ -7,6 +7,7 @@ import type { ContainerStop } from '../pod-sync-plan.js'
 import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
 import { probeOf } from '../probes/probe-state.js'
 import { type HandlerTarget, runHandler } from '../probes/prober.js'
+import { deniedRetryMs } from '../status/writer.js'
 
 const graceSecondsDefault = 30
 /** As in upstream, every container gets at least this long after its stop signal, however little of its grace period remains. */
@@ -72,7 +73,7 @@ export function* removePod(host: PodHost, pod: Pod, isStatusWritten: () => boole
     const { namespace, name, uid } = pod.metadata
     const deletion = { gracePeriodSeconds: 0, ...(uid === undefined ? {} : { preconditions: { uid } }) }
     const result = yield* host.client.delete(resources.pods, { namespace, name }, deletion)
-    if (isGone() || result.ok || !result.error.retryable) return
-    yield* sleep('real', retryMs)
+    if (isGone() || result.ok || result.error.reason === 'NotFound' || result.error.reason === 'Conflict') return
+    yield* result.error.retryable ? sleep('real', retryMs) : sleep('cluster', deniedRetryMs)
   }
 }

@@ -10,6 +10,8 @@ import type { PodHost } from '../pod-worker-dependencies.js'
 import { statusPatch } from './patch.js'
 
 const retryMs = 1_000 // This delay is in real time, because it waits for the API server to become reachable.
+/** When to repeat a write that admission has denied. Upstream's status manager syncs all pods this often. */
+export const deniedRetryMs = 10_000
 const holdMs = 1_000
 
 export class StatusWriter {
@@ -20,6 +22,7 @@ export class StatusWriter {
   #isStopped = false
   #isStale = false // True if the status may have changed since it was last computed.
   #holdFlow: FlowHandle | undefined
+  #deniedRetryFlow: FlowHandle | undefined
   writes = 0
 
   /** `status` returns the desired status, or undefined if the status should be left unchanged. */
@@ -77,6 +80,14 @@ export class StatusWriter {
     this.#isStopped = true
     this.#holdFlow?.cancel()
     this.#writeFlow?.cancel()
+    this.#deniedRetryFlow?.cancel()
+  }
+
+  /** The policy or webhook that denied the status may be gone by then. */
+  *#retryDenied(): Flow<void> {
+    yield* sleep('cluster', deniedRetryMs)
+    this.#deniedRetryFlow = undefined
+    this.requestWrite()
   }
 
   *#write(): Flow<void> {
@@ -102,6 +113,7 @@ export class StatusWriter {
       if (reason === 'NotFound' || reason === 'Conflict') return
       if (!result.error.retryable) {
         this.#host.ctx.log('status refused', { pod: `${namespace}/${name}`, code, message })
+        this.#deniedRetryFlow ??= this.#host.ctx.run(this.#retryDenied())
         continue // A later status may be valid again, for example once a rerun init container has completed.
       }
       this.#isStale = true

@@ -1,7 +1,6 @@
 // Lists the admission webhooks, matches them against a request, and calls them.
 //
 // A slow, unreachable or broken webhook delays a request by at most its timeout, and then its failure policy applies.
-// Requests that the cluster needs to keep running never wait for a webhook (see `isSubjectToWebhooks`).
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { AdmissionEnvironment } from '../../../cel/index.js'
@@ -13,6 +12,7 @@ import { convertObject } from '../../request/conversion.js'
 import { addWarnings } from '../../request/resource-request-and-response.js'
 import { makeUid } from '../../resources/uid.js'
 import { entriesOf, memoizePerEntry } from '../../storage/cache-lookup.js'
+import type { CacheEntry } from '../../storage/watch-cache/entry.js'
 import { type AdmissionAttributes, isExempt, type ResourceIdentity } from '../attributes.js'
 import {
   type CompiledCondition,
@@ -31,6 +31,7 @@ export interface CompiledWebhook<T extends Webhook = Webhook> {
   /** The id is unique among the webhooks of the same kind. */
   readonly id: string
   readonly configuration: string
+  readonly entry: CacheEntry
   readonly conditions: readonly CompiledCondition[]
 }
 
@@ -51,24 +52,19 @@ const compileHooks = memoizePerEntry((entry): readonly CompiledWebhook[] =>
     webhook,
     id: `${entry.key} ${index}`,
     configuration: entry.name,
+    entry,
     conditions: compileConditions(webhook.matchConditions, environment)
   }))
 )
 
-const systemNamespaces = ['kube-system', 'kube-node-lease']
 const apiserverUser = 'system:apiserver'
 
 /**
- * Webhooks are skipped for this server's own requests, and for built-in components in the system namespaces, where
- * their leases are. An unreachable webhook could otherwise prevent the cluster from ever starting again. New pods and
- * the requests of other clients are not exempt.
+ * As upstream, webhooks see the requests of all components, so a dead one can stop the cluster. Only this server's own
+ * writes are skipped, because it must start in order to serve the request that deletes such a webhook.
  */
-export function isSubjectToWebhooks(attributes: AdmissionAttributes): boolean {
-  const { call, operation } = attributes.admission
-  const isNewPod = operation === 'CREATE' && call.target.resource === 'pods' && attributes.subresource === ''
-  const isSystemRequest = call.isInternal && systemNamespaces.includes(attributes.namespace) && !isNewPod
-  return !isExempt(attributes) && !isSystemRequest && call.user.name !== apiserverUser
-}
+export const isSubjectToWebhooks = (attributes: AdmissionAttributes): boolean =>
+  !isExempt(attributes) && attributes.admission.call.user.name !== apiserverUser
 
 export function* invocationOf<T extends Webhook>(
   context: PluginContext,
@@ -117,7 +113,7 @@ const decoder = new TextDecoder()
 export function* invokeWebhook(
   context: PluginContext,
   attributes: AdmissionAttributes,
-  { hook: { webhook }, identity }: WebhookInvocation,
+  { hook: { webhook, configuration, entry }, identity }: WebhookInvocation,
   objects: VersionedObjects,
   mutates: boolean
 ): Flow<WebhookResponse | undefined> {
@@ -126,16 +122,24 @@ export function* invokeWebhook(
   if (admission.dryRun && sideEffects !== 'None' && sideEffects !== 'NoneOnDryRun')
     throw errors.badRequest(`admission webhook ${JSON.stringify(name)} does not support dry run`)
   const response = yield* sendReview(context, attributes, webhook, identity, objects, mutates)
+  const call = { hook: { name, configuration, entry, mutates }, attributes }
   if (typeof response === 'string') {
     const detail = `failed calling webhook ${JSON.stringify(name)}: ${response}`
-    if (context.ctx.nowMs >= admission.call.deadlineMs) throw errors.timeout('request did not complete within requested timeout')
+    const isLate = context.ctx.nowMs >= admission.call.deadlineMs
+    if (isLate || webhook.failurePolicy !== 'Ignore') context.webhookRejections.recordFailure(call, detail)
+    if (isLate) throw errors.timeout('request did not complete within requested timeout')
     if (webhook.failurePolicy !== 'Ignore') throw errors.internalError(detail)
     context.ctx.log('webhook ignored', { why: detail })
     return undefined
   }
   addWarnings(admission.call, response.warnings)
   for (const [key, value] of Object.entries(response.annotations)) admission.call.auditRecord?.annotate(`${name}/${key}`, value)
-  if (!response.allowed) throw webhookDeniedError(name, response)
+  if (!response.allowed) {
+    const error = webhookDeniedError(name, response)
+    context.webhookRejections.recordDenial(call, error.message)
+    throw error
+  }
+  context.webhookRejections.recordAdmission(call)
   return response
 }
 
