@@ -66,6 +66,20 @@ t.test('the kubelet survives a forced deletion of a pod that is already stopping
   t.equal(await starts(), before)
 })
 
+t.test('settled() passes the time until the health check that changes a NoExecute taint', async t => {
+  const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'far' } }
+  await client.create(node)
+  for (const [status, effects] of [
+    ['False', ['NoExecute', 'NoSchedule']],
+    ['True', []]
+  ]) {
+    await client.request('PUT', '/api/v1/nodes/far/status', { ...node, status: { conditions: [{ type: 'Ready', status }] } })
+    await cluster.settled()
+    const { taints = [] } = (await client.until(node, Boolean)).spec
+    t.strictSame(taints.map(({ effect }) => effect).sort(), effects)
+  }
+})
+
 t.test('settled() skips the start and stop delays of pods without advancing the clock', async t => {
   const statefulSet = await client.create(workload('StatefulSet'))
   await cluster.settled({ skipWaits: false })

@@ -40,7 +40,13 @@ export interface CallOptions {
   readonly timeoutMs?: number
 }
 
-interface RequestOptions extends CallOptions, Pick<WriteOptions, 'responseFields'> {
+interface GetOptions extends CallOptions {
+  readonly subresource?: string
+  /** Gives up once every API server has failed to respond, instead of waiting for one until the timeout. */
+  readonly failsFast?: boolean
+}
+
+interface RequestOptions extends GetOptions, Pick<WriteOptions, 'responseFields'> {
   readonly contentType?: string
   readonly heads?: MetadataOnlyMode | undefined
   readonly light?: boolean
@@ -145,11 +151,7 @@ export class ApiClient {
     return false
   }
 
-  get<T extends ApiObject>(
-    resource: Resource<T>,
-    target: ObjectName,
-    options: CallOptions & { subresource?: string } = {}
-  ): Flow<ApiResult<T>> {
+  get<T extends ApiObject>(resource: Resource<T>, target: ObjectName, options: GetOptions = {}): Flow<ApiResult<T>> {
     return this.call('GET', resourcePath(resource, target, options.subresource), undefined, options)
   }
 
@@ -302,6 +304,7 @@ export class ApiClient {
       if (outcome.ok) this.recordContact(apiserver)
       else if (isTransportFailure(outcome.error)) this.reportFailure(apiserver)
       if (!result.ok && hasLostStore(result.error)) this.reportFailure(apiserver)
+      if (!outcome.ok && options.failsFast === true && attempts >= this.#options.apiservers.length) return result
       const delayMs = this.#retryDelayMs(request, outcome, result, attempts, backOff)
       if (delayMs === undefined || this.#ctx.nowMs + delayMs >= deadlineMs) return result
       if (delayMs > 0) yield { step: 'sleep', clock: 'real', delayMs }

@@ -18,24 +18,14 @@ export function tolerationTimeMs(pod: Pod, taints: readonly Taint[]): number {
   return shortest
 }
 
-export interface ScheduledEviction {
-  readonly sinceMs: number
-  readonly atMs: number
-}
-
 /**
- * Returns when to evict the pod, or undefined if it may stay. An eviction that is already scheduled keeps its start
- * time, so a change of taints does not restart the countdown.
+ * Returns when to evict the pod, or undefined if it may stay. As upstream, an eviction that is already scheduled keeps
+ * its time for as long as the pod tolerates all taints, even if other tolerations now apply.
  */
-export function planEviction(
-  pod: Pod,
-  taints: readonly Taint[],
-  existing: ScheduledEviction | undefined,
-  nowMs: number
-): ScheduledEviction | undefined {
+export function planEviction(pod: Pod, taints: readonly Taint[], scheduledMs: number | undefined, nowMs: number): number | undefined {
   const toleratedMs = tolerationTimeMs(pod, taints)
   if (toleratedMs === Number.POSITIVE_INFINITY) return undefined
-  if (toleratedMs === 0) return { sinceMs: existing?.sinceMs ?? nowMs, atMs: nowMs }
-  const sinceMs = existing?.sinceMs ?? nowMs
-  return { sinceMs, atMs: sinceMs + toleratedMs }
+  const isTolerated = (taint: Taint): boolean => pod.spec.tolerations?.some(toleration => tolerates(toleration, taint)) === true
+  if (taints.some(taint => taint.effect === 'NoExecute' && !isTolerated(taint))) return nowMs
+  return scheduledMs ?? nowMs + toleratedMs
 }

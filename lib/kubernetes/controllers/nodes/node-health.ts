@@ -73,10 +73,10 @@ const noScheduleKeys: ReadonlySet<string> = new Set([...conditionTaints.map(({ k
 
 /**
  * Returns the taints that the node should have, given its conditions and whether it is cordoned. The not-ready and
- * unreachable NoExecute taints are included only if `shouldEvict` is true. If nothing changes, it returns the original
- * array.
+ * unreachable NoExecute taints are included if `shouldEvict` is true, and are left as they are if it is undefined. If
+ * nothing changes, it returns the original array.
  */
-export function planNodeTaints(node: Node, shouldEvict: boolean, nowMs: number): readonly Taint[] {
+export function planNodeTaints(node: Node, shouldEvict: boolean | undefined, nowMs: number): readonly Taint[] {
   const old = node.spec?.taints ?? []
   const now = formatTime(nowMs)
   const desired: Taint[] = []
@@ -87,12 +87,15 @@ export function planNodeTaints(node: Node, shouldEvict: boolean, nowMs: number):
   const ready = findCondition(node.status?.conditions, 'Ready')?.status
   if (shouldEvict && ready === 'False') desired.push({ key: notReadyTaint, effect: 'NoExecute', timeAdded: now })
   if (shouldEvict && ready === 'Unknown') desired.push({ key: unreachableTaint, effect: 'NoExecute', timeAdded: now })
-  const isManagedTaint = ({ key, effect }: Taint): boolean =>
-    (effect === 'NoSchedule' && noScheduleKeys.has(key)) || (effect === 'NoExecute' && (key === notReadyTaint || key === unreachableTaint))
+  const isManagedTaint = (taint: Taint): boolean =>
+    (taint.effect === 'NoSchedule' && noScheduleKeys.has(taint.key)) || (shouldEvict !== undefined && isEvictionTaint(taint))
   const retained = old.filter(taint => !isManagedTaint(taint) || desired.some(other => isSameTaint(other, taint)))
   const added = desired.filter(taint => !old.some(other => isSameTaint(other, taint)))
   return added.length === 0 && retained.length === old.length ? old : [...retained, ...added]
 }
+
+export const isEvictionTaint = ({ key, effect }: Taint): boolean =>
+  effect === 'NoExecute' && (key === notReadyTaint || key === unreachableTaint)
 
 export const isSameTaint = (a: Taint, b: Taint): boolean => a.key === b.key && a.effect === b.effect
 
@@ -107,6 +110,9 @@ export function computeZoneState(ready: number, notReady: number, unhealthyFract
   if (notReady > 2 && notReady / (notReady + ready) >= unhealthyFraction) return 'PartialDisruption'
   return 'Normal'
 }
+
+/** Returns whether the node's health counts for the state of its zone. */
+export const countsInZone = ({ metadata }: Node): boolean => metadata.labels?.['node.kubernetes.io/exclude-disruption'] === undefined
 
 /** As upstream, a deprecated label takes precedence. */
 export function zoneOf({ metadata: { labels = {} } }: Node): string {

@@ -1,9 +1,9 @@
 // The node lifecycle controller detects nodes that have stopped sending heartbeats. It updates their conditions and
 // taints, and marks their pods as not ready. It also starts the taint eviction, node IPAM and TTL controllers.
 //
-// NoExecute taints evict pods, so they are applied to a limited number of nodes per second in each zone. None are
-// applied while every zone is down, because the problem is then more likely the connection to the control plane
-// (upstream's disruption modes).
+// NoSchedule taints follow a node's conditions at once, and NoExecute taints only after a periodic health check. These
+// evict pods, so they are applied to a limited number of nodes per second in each zone. None are applied while every
+// zone is down, because the problem is then more likely the connection to the control plane (upstream's disruption modes).
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, resources } from '../../client/index.js'
@@ -13,14 +13,14 @@ import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../
 import { isPodReady, isPodTerminal } from '../pods/pod-status-predicates.js'
 import {
   computeZoneState,
+  countsInZone,
   evictionsPerSecond,
   type Heartbeat,
+  isEvictionTaint,
   markConditionsUnknown,
-  notReadyTaint,
   observeHeartbeat,
   planNodeTaints,
   readyStatus,
-  unreachableTaint,
   zoneOf
 } from './node-health.js'
 import { startNodeIpam } from './node-ipam.js'
@@ -40,10 +40,16 @@ interface ZoneRateLimiter {
   tokens: number
   lastRefillMs: number
   perSecond: number
+  /** Whether the zone's nodes lose their NoExecute taints, because every zone is down. */
+  isSuspended: boolean
 }
 
-const hasEvictionTaint = ({ spec }: Node): boolean =>
-  spec?.taints?.some(({ key, effect }) => effect === 'NoExecute' && (key === notReadyTaint || key === unreachableTaint)) === true
+const hasEvictionTaint = ({ spec }: Node): boolean => spec?.taints?.some(isEvictionTaint) === true
+
+function refill(zone: ZoneRateLimiter, nowMs: number): void {
+  zone.tokens = Math.min(1, zone.tokens + (Math.max(0, nowMs - zone.lastRefillMs) / 1000) * zone.perSecond)
+  zone.lastRefillMs = nowMs
+}
 
 class NodeLifecycleController {
   readonly #scope: ControllerScope
@@ -55,10 +61,13 @@ class NodeLifecycleController {
   readonly #heartbeats = new Map<string, Heartbeat>()
   readonly #zones = new Map<string, ZoneRateLimiter>()
   readonly #registered = new Map<string, string>() // Maps node names to UIDs.
-  readonly #wasReady = new Map<string, boolean>()
-  readonly #nodesWithPodsToMark = new Set<string>() // The unready nodes whose pods still have to be marked as not ready.
+  readonly #lastStatuses = new Map<string, string>() // The status of each node's Ready condition at its last reconcile.
+  /** The status at the last health check, for nodes whose NoExecute taints may have to change. It holds until the status changes. */
+  readonly #checkedStatuses = new Map<string, string>()
+  readonly #nodesWithPodsToMark = new Set<string>() // The unreachable nodes whose pods still have to be marked as not ready.
   #allZonesDown = false
   #isCheckingHealth = false
+  #nextCheckMs = 0
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
@@ -72,7 +81,7 @@ class NodeLifecycleController {
       update: (_, { metadata }) => this.#queue.add(metadata.name ?? ''),
       delete: ({ metadata }) => this.#forgetNode(metadata.name ?? '')
     })
-    // A pod may be bound to a node that is already unready. As upstream, other pod updates are ignored. If the
+    // A pod may be bound to a node that is already unreachable. As upstream, other pod updates are ignored. If the
     // kubelet is in fact alive, it and this controller would otherwise overwrite the Ready condition in an endless
     // loop.
     this.#pods.addHandler({
@@ -92,6 +101,7 @@ class NodeLifecycleController {
     const { ctx, options } = this.#scope
     let lastMs = ctx.clusterMs
     for (;;) {
+      this.#nextCheckMs = ctx.clusterMs + options.nodeMonitorPeriodMs
       yield { step: 'sleep', clock: 'cluster', delayMs: options.nodeMonitorPeriodMs }
       // A forward jump in time, because the clock was advanced or the machine slept, must not count as missed heartbeats.
       const clockJumpMs = ctx.clusterMs - lastMs - 2 * options.nodeMonitorPeriodMs
@@ -111,9 +121,18 @@ class NodeLifecycleController {
       const nodes = responsive.concat(yield* this.#scope.all(unresponsive.map(node => this.#markNodeUnknown(node))))
       this.#updateZoneStates(nodes)
       this.#isCheckingHealth = false
-      // Zone states only affect unready nodes. The cache is read again because a node may have become unready during this check.
-      for (const node of this.#nodes.store.values()) if (readyStatus(node) !== 'True') this.#queue.add(node.metadata.name ?? '')
+      this.#checkedStatuses.clear()
+      // The cache is read again because a node may have changed during this check. It may not yet show this check's own writes.
+      const overdue = new Set(unresponsive)
+      for (const node of this.#nodes.store.values()) this.#queueCheckedNode(node, overdue.has(node))
     }
+  }
+
+  #queueCheckedNode(node: Node, isUnresponsive: boolean): void {
+    const status = isUnresponsive ? 'Unknown' : readyStatus(node)
+    if (status === 'True' && !hasEvictionTaint(node)) return
+    this.#checkedStatuses.set(node.metadata.name ?? '', status)
+    this.#queue.add(node.metadata.name ?? '')
   }
 
   /**
@@ -137,14 +156,15 @@ class NodeLifecycleController {
   }
 
   #handlePodAssigned({ spec: { nodeName: name = '' } }: Pod): void {
-    if (this.#wasReady.get(name) !== false) return
+    if (this.#lastStatuses.get(name) !== 'Unknown') return
     this.#nodesWithPodsToMark.add(name)
     this.#queue.add(name)
   }
 
   #forgetNode(name: string): void {
     this.#heartbeats.delete(name)
-    this.#wasReady.delete(name)
+    this.#lastStatuses.delete(name)
+    this.#checkedStatuses.delete(name)
     this.#nodesWithPodsToMark.delete(name)
   }
 
@@ -152,12 +172,13 @@ class NodeLifecycleController {
     const node = this.#nodes.store.get(name)
     if (node === undefined) return 'done'
     if (!(yield* this.#syncTaints(node))) return 'retry'
-    const ready = readyStatus(node) === 'True'
-    const wasReady = this.#wasReady.get(name)
-    this.#wasReady.set(name, ready)
-    if (ready) this.#nodesWithPodsToMark.delete(name)
-    else if (wasReady !== false) this.#nodesWithPodsToMark.add(name)
-    if (wasReady === true && !ready) {
+    const status = readyStatus(node)
+    const lastStatus = this.#lastStatuses.get(name)
+    this.#lastStatuses.set(name, status)
+    // As upstream, the pods of a node that reports False keep their readiness, even if the node then falls silent.
+    if (status === 'True') this.#nodesWithPodsToMark.delete(name)
+    else if (status === 'Unknown' && (lastStatus ?? 'True') === 'True') this.#nodesWithPodsToMark.add(name)
+    if (lastStatus === 'True' && status === 'Unknown') {
       const message = `Node ${name} status is now: NodeNotReady`
       this.#recorder.event({ kind: 'Node', name, uid: node.metadata.uid ?? '' }, 'Normal', 'NodeNotReady', message)
     }
@@ -206,7 +227,9 @@ class NodeLifecycleController {
 
   *#syncTaints(node: Node): Flow<boolean> {
     const { ctx, client } = this.#scope
-    const mayEvict = this.#acquireEvictionPermit(node)
+    const isChecked = this.#checkedStatuses.get(node.metadata.name ?? '') === readyStatus(node)
+    if (!isChecked) this.#awaitHealthCheck(node)
+    const mayEvict = isChecked ? this.#acquireEvictionPermit(node) : undefined
     const taints = planNodeTaints(node, mayEvict, ctx.clusterMs)
     if (semanticEqual(taints, node.spec?.taints)) return true
     const { uid, resourceVersion, name } = node.metadata
@@ -218,18 +241,24 @@ class NodeLifecycleController {
     return result.ok || result.error.reason === 'NotFound'
   }
 
+  /** Lets `settled()` pass the time until the next health check, if that will act on what the node has reported. */
+  #awaitHealthCheck(node: Node): void {
+    const status = readyStatus(node)
+    const isPending = status === 'False' || (status === 'True' && hasEvictionTaint(node))
+    if (!isPending || this.#isCheckingHealth) return
+    this.#queue.addAwaited(node.metadata.name ?? '', Math.max(0, this.#nextCheckMs - this.#scope.ctx.clusterMs) + 1)
+  }
+
   /**
    * Returns whether the node should have a NoExecute taint. An unready node keeps an existing taint unless every zone
    * is down. Adding a taint consumes a token from the zone's rate limiter.
    */
   #acquireEvictionPermit(node: Node): boolean {
-    if (readyStatus(node) === 'True' || this.#allZonesDown) return false
-    if (hasEvictionTaint(node)) return true
     const zone = this.#zones.get(zoneOf(node))
+    if (readyStatus(node) === 'True' || zone?.isSuspended === true) return false
+    if (hasEvictionTaint(node)) return true
     if (zone === undefined || this.#isCheckingHealth) return false // The node is queued again when the health check completes.
-    const nowMs = this.#scope.ctx.clusterMs
-    zone.tokens = Math.min(1, zone.tokens + ((nowMs - zone.lastRefillMs) / 1000) * zone.perSecond)
-    zone.lastRefillMs = nowMs
+    refill(zone, this.#scope.ctx.clusterMs)
     if (zone.perSecond > 0 && zone.tokens >= 1) {
       zone.tokens = 0
       return true
@@ -244,23 +273,36 @@ class NodeLifecycleController {
     for (const node of nodes) {
       const count = counts.get(zoneOf(node)) ?? { ready: 0, notReady: 0 }
       counts.set(zoneOf(node), count)
+      if (!countsInZone(node)) continue
       if (readyStatus(node) === 'True') count.ready++
       else count.notReady++
     }
-    const states = new Map(
-      [...counts].map(([zone, { ready, notReady }]) => [zone, computeZoneState(ready, notReady, options.unhealthyZoneFraction)])
-    )
-    const allDown = states.size > 0 && [...states.values()].every(state => state === 'FullDisruption')
+    const counted = [...counts.values()].filter(({ ready, notReady }) => ready + notReady > 0)
+    const allDown = counted.length > 0 && counted.every(({ ready }) => ready === 0)
     if (allDown !== this.#allZonesDown) ctx.log(allDown ? 'every zone is down: no evictions' : 'zones are back: evictions go on')
+    // The fault may have been the control plane's, so every node gets a whole grace period to show that it is alive.
+    if (this.#allZonesDown && !allDown)
+      for (const [name, heartbeat] of this.#heartbeats) this.#heartbeats.set(name, { ...heartbeat, seenMs: ctx.clusterMs })
     this.#allZonesDown = allDown
-    for (const zone of this.#zones.keys()) if (!states.has(zone)) this.#zones.delete(zone)
-    for (const [name, state] of states) {
-      const { ready, notReady } = counts.get(name) as { ready: number; notReady: number }
-      const perSecond = evictionsPerSecond(state, allDown, ready + notReady, options)
-      const zone = this.#zones.get(name)
-      if (zone === undefined) this.#zones.set(name, { tokens: 1, lastRefillMs: ctx.clusterMs, perSecond })
-      else zone.perSecond = perSecond
+    for (const zone of this.#zones.keys()) if (!counts.has(zone)) this.#zones.delete(zone)
+    for (const [name, { ready, notReady }] of counts) {
+      const isSuspended = allDown && notReady > 0
+      const state = computeZoneState(ready, notReady, options.unhealthyZoneFraction)
+      const perSecond = evictionsPerSecond(state, isSuspended, ready + notReady, options)
+      this.#setZoneRate(name, perSecond, isSuspended)
     }
+  }
+
+  #setZoneRate(name: string, perSecond: number, isSuspended: boolean): void {
+    const nowMs = this.#scope.ctx.clusterMs
+    const zone = this.#zones.get(name) ?? { tokens: 1, lastRefillMs: nowMs, perSecond, isSuspended }
+    this.#zones.set(name, zone)
+    zone.isSuspended = isSuspended
+    if (zone.perSecond === perSecond) return
+    refill(zone, nowMs)
+    // As upstream, a new rate starts with a whole wait, unless the old one allowed an eviction at that moment.
+    if (zone.perSecond === 0 || zone.tokens < 1) zone.tokens = 0
+    zone.perSecond = perSecond
   }
 
   // Pods --------------------------------------------------------------------------------------------

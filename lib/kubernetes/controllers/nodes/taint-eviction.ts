@@ -1,17 +1,27 @@
 // Deletes pods that do not tolerate their node's NoExecute taints, or whose `tolerationSeconds` have elapsed on the cluster's clock.
+//
+// Like upstream's, this controller reacts to changes instead of reconciling by level. It considers a pod only when the
+// pod appears, or when its tolerations or its node's NoExecute taints change. So an eviction that fails is not repeated
+// until then.
 
-import type { Flow } from '../../../runtime/actor/index.js'
+import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { type EventRecorder, type Informer, resources, type WorkQueue } from '../../client/index.js'
-import type { Node, Pod } from '../../kinds/index.js'
-import { isBeingDeleted, objectKey, semanticEqual } from '../../object/index.js'
+import type { Node, Pod, Taint } from '../../kinds/index.js'
+import { objectKey, semanticEqual } from '../../object/index.js'
 import type { ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { markDisruptionTarget } from '../pods/disruption-target-condition.js'
-import { planEviction, type ScheduledEviction } from './eviction-plan.js'
+import { planEviction } from './eviction-plan.js'
 
-interface PendingEviction extends ScheduledEviction {
-  readonly uid: string
-  readonly isEventRecorded: boolean // Whether the "Marking for deletion" event has been recorded.
+interface PendingEviction {
+  readonly metadata: Pod['metadata']
+  readonly atMs: number
 }
+
+const attemptsMax = 5 // This and the pause between attempts are upstream's.
+const retryMs = 10
+
+const noExecuteTaintsOf = (node: Node | undefined): readonly Taint[] =>
+  node?.spec?.taints?.filter(({ effect }) => effect === 'NoExecute') ?? []
 
 export class TaintEvictionController {
   readonly #scope: ControllerScope
@@ -19,6 +29,7 @@ export class TaintEvictionController {
   readonly #pods: Informer<Pod>
   readonly #nodes: Informer<Node>
   readonly #queue: WorkQueue
+  readonly #changedPods = new Set<string>() // The keys that are queued because of a change, and not only by their timer.
   readonly #pendingEvictions = new Map<string, PendingEviction>()
 
   /** `pods` is indexed by `node`. */
@@ -28,51 +39,83 @@ export class TaintEvictionController {
     this.#nodes = nodes
     this.#recorder = scope.recorder('taint-eviction-controller')
     this.#queue = scope.loop({ workers: 8, reconcile: key => this.#reconcile(key) })
-    const enqueue = (pod: Pod): void => this.#queue.add(objectKey(pod.metadata))
+    const enqueue = (pod: Pod): void => {
+      this.#changedPods.add(objectKey(pod.metadata))
+      this.#queue.add(objectKey(pod.metadata))
+    }
     // Skip pods on untainted nodes, which is nearly all of them. When a node is tainted, the node handler queues its pods.
-    const onPodChange = (pod: Pod): void => {
-      const isTainted = (nodes.store.get(pod.spec.nodeName ?? '')?.spec?.taints?.length ?? 0) > 0
-      if (isTainted || (this.#pendingEvictions.size > 0 && this.#pendingEvictions.has(objectKey(pod.metadata)))) enqueue(pod)
-    }
-    pods.addHandler({ add: onPodChange, update: (_, pod) => onPodChange(pod), delete: onPodChange })
-    const enqueueNodePods = ({ metadata }: Node): void => {
-      for (const pod of pods.store.byIndex('node', metadata.name ?? '')) enqueue(pod)
-    }
-    nodes.addHandler({
-      add: node => ((node.spec?.taints ?? []).length > 0 ? enqueueNodePods(node) : undefined),
-      update: (old, node) => (semanticEqual(old.spec?.taints, node.spec?.taints) ? undefined : enqueueNodePods(node))
+    const isAffected = (pod: Pod): boolean =>
+      noExecuteTaintsOf(nodes.store.get(pod.spec.nodeName ?? '')).length > 0 ||
+      (this.#pendingEvictions.size > 0 && this.#pendingEvictions.has(objectKey(pod.metadata)))
+    const onPodChange = (pod: Pod): void => (isAffected(pod) ? enqueue(pod) : undefined)
+    pods.addHandler({
+      add: onPodChange,
+      update: (old, pod) => (isAffected(pod) && hasRelevantChange(old, pod) ? enqueue(pod) : undefined),
+      delete: onPodChange
     })
+    const onNodeChange = (old: Node | undefined, node: Node): void => {
+      if (old !== undefined && semanticEqual(noExecuteTaintsOf(old), noExecuteTaintsOf(node))) return
+      if (old === undefined && noExecuteTaintsOf(node).length === 0 && this.#pendingEvictions.size === 0) return
+      for (const pod of pods.store.byIndex('node', node.metadata.name ?? '')) enqueue(pod)
+    }
+    nodes.addHandler({ add: node => onNodeChange(undefined, node), update: onNodeChange })
   }
 
   *#reconcile(key: string): Flow<ReconcileResult> {
-    const { ctx, client } = this.#scope
+    if (this.#changedPods.delete(key)) this.#schedule(key)
+    const pending = this.#pendingEvictions.get(key)
+    if (pending === undefined) return 'done'
+    const remainingMs = pending.atMs - this.#scope.ctx.clusterMs
+    if (remainingMs > 0) {
+      this.#queue.addAfter(key, remainingMs, 'cluster')
+      return 'done'
+    }
+    this.#pendingEvictions.delete(key)
+    this.#recordEvent(pending, `Marking for deletion Pod ${key}`)
+    for (let attempts = 1; !(yield* this.#evict(pending)) && attempts < attemptsMax; attempts++) yield* sleep('real', retryMs)
+    return 'done'
+  }
+
+  #schedule(key: string): void {
     const pod = this.#pods.store.get(key)
-    const nowMs = ctx.clusterMs
-    const entry = this.#pendingEvictions.get(key)
-    const pending = entry?.uid === pod?.metadata.uid ? entry : undefined
-    if (pod === undefined || isBeingDeleted(pod) || (pod.spec.nodeName ?? '') === '') {
-      this.#pendingEvictions.delete(key)
-      return 'done'
-    }
-    const taints = this.#nodes.store.get(pod.spec.nodeName ?? '')?.spec?.taints ?? []
-    const planned = planEviction(pod, taints, pending, nowMs)
-    if (planned === undefined) {
-      this.#pendingEvictions.delete(key)
-      if (pending !== undefined) this.#recorder.event(pod, 'Normal', 'TaintManagerEviction', `Cancelling deletion of Pod ${key}`)
-      return 'done'
-    }
-    const isEventRecorded = pending?.isEventRecorded === true
-    const isDue = planned.atMs <= nowMs
-    this.#pendingEvictions.set(key, { ...planned, uid: pod.metadata.uid ?? '', isEventRecorded: isEventRecorded || isDue })
-    if (!isDue) {
-      this.#queue.addAfter(key, planned.atMs - nowMs, 'cluster')
-      return 'done'
-    }
-    if (!isEventRecorded) this.#recorder.event(pod, 'Normal', 'TaintManagerEviction', `Marking for deletion Pod ${key}`)
+    if (this.#pendingEvictions.get(key)?.metadata.uid !== pod?.metadata.uid) this.#cancel(key)
+    const node = this.#nodes.store.get(pod?.spec.nodeName ?? '')
+    // The evictions from a deleted node stay scheduled.
+    if (pod === undefined || node === undefined) return
+    const scheduledMs = this.#pendingEvictions.get(key)?.atMs
+    const atMs = planEviction(pod, noExecuteTaintsOf(node), scheduledMs, this.#scope.ctx.clusterMs)
+    if (atMs === scheduledMs) return
+    this.#cancel(key)
+    if (atMs !== undefined) this.#pendingEvictions.set(key, { metadata: pod.metadata, atMs })
+  }
+
+  #cancel(key: string): void {
+    const pending = this.#pendingEvictions.get(key)
+    if (pending === undefined) return
+    this.#pendingEvictions.delete(key)
+    this.#recordEvent(pending, `Cancelling deletion of Pod ${key}`)
+  }
+
+  /** As upstream, the Event has no UID, so `kubectl describe pod` does not show it. */
+  #recordEvent({ metadata: { namespace = '', name = '' } }: PendingEviction, message: string): void {
+    this.#recorder.event({ apiVersion: 'v1', kind: 'Pod', namespace, name }, 'Normal', 'TaintManagerEviction', message)
+  }
+
+  /** Makes one attempt. Returns false if it failed. */
+  *#evict({ metadata }: PendingEviction): Flow<boolean> {
+    const { client } = this.#scope
+    const found = yield* client.get(resources.pods, metadata, { failsFast: true })
+    if (!found.ok) return found.error.reason === 'NotFound'
+    const pod = found.value
+    if (pod.metadata.uid !== metadata.uid) return true
     const marked = yield* markDisruptionTarget(this.#scope, pod, 'DeletionByTaintManager', 'Taint manager: deleting due to NoExecute taint')
-    if (!marked) return 'retry'
+    if (!marked) return false
     const result = yield* client.delete(resources.pods, pod.metadata, { preconditions: { uid: pod.metadata.uid ?? '' } })
-    // The pending eviction is kept until the informer shows that the pod is being deleted.
-    return result.ok || result.error.reason === 'NotFound' || result.error.reason === 'Conflict' ? 'done' : 'retry'
+    return result.ok || result.error.reason === 'NotFound' || result.error.reason === 'Conflict'
   }
 }
+
+const hasRelevantChange = (old: Pod, pod: Pod): boolean =>
+  old.metadata.uid !== pod.metadata.uid ||
+  old.spec.nodeName !== pod.spec.nodeName ||
+  !semanticEqual(old.spec.tolerations, pod.spec.tolerations)

@@ -137,15 +137,8 @@ t.test('tolerations decide how long a pod may stay on a tainted node', async t =
   ]
   for (const [name, subject, taints, expected] of table) t.equal(tolerationTimeMs(subject, taints), expected, name)
   const tolerantPod = podTolerating([{ key: 'a', operator: 'Exists', tolerationSeconds: 300 }])
-  t.strictSame(planEviction(tolerantPod, [taint('a')], undefined, 1000), { sinceMs: 1000, atMs: 301_000 })
-  t.strictSame(
-    planEviction(tolerantPod, [taint('a')], { sinceMs: 1000, atMs: 301_000 }, 200_000),
-    { sinceMs: 1000, atMs: 301_000 },
-    'a later sync does not postpone the eviction'
-  )
-  t.equal(
-    planEviction(tolerantPod, [], { sinceMs: 1000, atMs: 301_000 }, 2000),
-    undefined,
-    'the eviction is cancelled when the taint is removed'
-  )
+  t.equal(planEviction(tolerantPod, [taint('a')], undefined, 1000), 301_000)
+  t.equal(planEviction(tolerantPod, [taint('a')], 301_000, 200_000), 301_000, 'a later sync does not postpone the eviction')
+  t.equal(planEviction(tolerantPod, [taint('a'), taint('b')], 301_000, 2000), 2000, 'a taint that is not tolerated brings it forward')
+  t.equal(planEviction(tolerantPod, [], 301_000, 2000), undefined, 'the eviction is cancelled when the taint is removed')
 })
