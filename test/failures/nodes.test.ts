@@ -94,19 +94,73 @@ t.test('a volume is detached from a dead node six minutes after its pod is delet
   t.notOk(isAttached())
 })
 
-const outOfService = { spec: { taints: [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }] } }
-for (const [cause, method, body] of [
-  ['the out-of-service taint', 'PATCH', outOfService],
-  ['deleting the node', 'DELETE', undefined]
-])
-  t.test(`${cause} frees a volume whose pod is already gone`, async t => {
-    const cluster = new Cluster({ nodes: 0, stores: 1 })
-    const isAttached = abandonVolume(cluster)
-    t.ok(isAttached())
-    cluster.request(method, '/api/v1/nodes/far', body)
+t.test('the out-of-service taint frees a volume whose pod is already gone', async t => {
+  const cluster = new Cluster({ nodes: 0, stores: 1 })
+  const isAttached = abandonVolume(cluster)
+  t.ok(isAttached())
+  cluster.request('PATCH', '/api/v1/nodes/far', { spec: { taints: [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }] } })
+  cluster.wait(1)
+  t.notOk(isAttached())
+})
+
+t.test('a volume that was in use on a deleted node is detached only after the six minutes', async t => {
+  const cluster = new Cluster({ nodes: 0, stores: 1 })
+  const isAttached = abandonVolume(cluster)
+  cluster.request('DELETE', '/api/v1/nodes/far')
+  cluster.wait(1)
+  cluster.advanceClock(350)
+  cluster.wait(1)
+  t.ok(isAttached())
+  cluster.wait(15)
+  t.notOk(isAttached())
+})
+
+t.test('a node stops listing a volume when its detach begins, and lists it again if the detach fails', async t => {
+  const cluster = new Cluster({ nodes: 0, stores: 1 })
+  const attachments = '/apis/storage.k8s.io/v1/volumeattachments'
+  const listedVolumes = (): number => {
     cluster.wait(1)
-    t.notOk(isAttached())
-  })
+    return cluster.get('/api/v1/nodes/far').status.volumesAttached?.length ?? 0
+  }
+  abandonVolume(cluster)
+  const attachment = `${attachments}/${cluster.get(attachments).items[0].metadata.name}`
+  cluster.request('PATCH', attachment, { metadata: { finalizers: ['example.com/attacher'] } })
+  cluster.request('PATCH', `${attachment}/status`, { status: { attached: true } })
+  t.equal(listedVolumes(), 1)
+  cluster.request('PATCH', '/api/v1/nodes/far/status', { status: { volumesInUse: null } })
+  t.equal(listedVolumes(), 0)
+  cluster.request('PATCH', `${attachment}/status`, { status: { detachError: { message: 'the disk is busy' } } })
+  t.equal(listedVolumes(), 1)
+})
+
+t.test('a Service gets a warning at each sync that skips a pod on a deleted node', async t => {
+  const cluster = new Cluster(small)
+  const warnings = () => cluster.get(`${inDefault}/events?fieldSelector=reason%3DFailedToUpdateEndpointSlices`).items
+  const label = labels => cluster.request('PATCH', `${inDefault}/pods/web`, { metadata: { labels } })
+  cluster.runPod('web', { nodeName: 'worker-1' })
+  cluster.request('POST', `${inDefault}/services`, { metadata: { name: 'web' }, spec: { selector: { app: 'web' }, ports: [{ port: 80 }] } })
+  cluster.request('DELETE', '/api/v1/nodes/worker-1')
+  cluster.wait(1)
+  label({ app: 'web' })
+  cluster.wait(10)
+  const message =
+    'Error updating Endpoint Slices for Service default/web: skipping Pod web for Service default/web: Node worker-1 Not Found'
+  t.match(warnings(), [{ type: 'Warning', message, count: 4 }], 'the sync is retried after 1, 3 and 7 s')
+})
+
+t.test('a preemptor loses its nomination as soon as its node is Unknown', async t => {
+  const cluster = new Cluster(small)
+  const containers = [{ name: 'main', image: 'nginx', resources: { requests: { cpu: '6' } } }]
+  const spec = { containers, nodeSelector: { 'kubernetes.io/hostname': 'worker-1' } }
+  const nomination = () => cluster.get(`${inDefault}/pods/urgent`).status.nominatedNodeName
+  cluster.runPod('victim', spec)
+  cluster.inject('kill', 'worker-1', { stayDown: true })
+  cluster.createPod('urgent', { ...spec, priorityClassName: 'system-cluster-critical' })
+  cluster.until('the pod is nominated', nomination)
+  cluster.until('the node is lost', () => cluster.nodeStatus('worker-1') === 'Unknown')
+  cluster.wait(1)
+  t.notOk(nomination())
+})
 
 for (const [kubernetesVersion, hits] of [
   ['1.34', 1],

@@ -391,11 +391,19 @@ export class Scheduler {
   #helps(event: ClusterEvent, pod: PodInfo, plugins: ReadonlySet<string>): boolean {
     // A nominated pod never blocked pods with a higher priority.
     if (event.type === 'podGone' && event.wasNominated === true && event.pod.priority < pod.priority) return false
+    const isTaintChange = event.type === 'nodeUpdated' && event.node.facts.taints !== event.before.taints
+    if (isTaintChange && [...plugins].some(name => !pluginsWithOwnTaintHint.includes(name))) return true
     const profilePlugins = this.#profileFor(pod.pod)?.plugins
     for (const name of plugins) if (profilePlugins?.get(name)?.helpedBy?.(event, pod, this.cluster) ?? true) return true
     return false
   }
 }
+
+/**
+ * Upstream retries a pod after every change of a node's taints, unless only these plugins rejected it. That is how a
+ * preemptor loses its nomination as soon as its node dies.
+ */
+const pluginsWithOwnTaintHint = ['TaintToleration', 'NodeUnschedulable', 'PodTopologySpread', 'NodeVolumeLimits']
 
 const nominationIn = ({ pod }: PodInfo): string => pod.status?.nominatedNodeName ?? ''
 

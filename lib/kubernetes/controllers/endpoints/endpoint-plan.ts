@@ -141,6 +141,15 @@ export function desiredEndpoints(
   return [...groups.values()]
 }
 
+/** Returns an error for each pod that `desiredEndpoints` skips because its node does not exist. */
+export function missingNodeErrors(service: Service, pods: readonly Pod[], nodeOf: (name: string) => Node | undefined): string[] {
+  if (service.spec.publishNotReadyAddresses === true) return []
+  const serviceKey = `${service.metadata.namespace}/${service.metadata.name}`
+  return pods
+    .filter(pod => nodeOf(pod.spec.nodeName ?? '') === undefined && shouldPodBeInEndpoints(pod, true))
+    .map(({ metadata, spec }) => `skipping Pod ${metadata.name} for Service ${serviceKey}: Node ${spec.nodeName ?? ''} Not Found`)
+}
+
 /** Plans which slices to create, update and delete. `existing` holds the Service's current slices of one address type. */
 export function planSlices(groups: readonly EndpointGroup[], existing: readonly EndpointSlice[], perSliceMax: number): SlicePlan {
   const plan = { create: [] as EndpointGroup[], update: [] as EndpointSlice[], remove: [] as EndpointSlice[] }

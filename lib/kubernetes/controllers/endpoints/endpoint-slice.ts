@@ -18,6 +18,7 @@ import {
   headlessLabel,
   isHeadless,
   managedByLabel,
+  missingNodeErrors,
   planSlices,
   serviceNameLabel,
   sliceManager
@@ -41,6 +42,10 @@ export const endpointSliceController: ControllerDefinition = {
   start: scope => new EndpointSliceController(scope)
 }
 
+const skipRetriesMax = 15
+const skipBackOffBaseMs = 1_000
+const skipBackOffMaxMs = 1_000_000
+
 class EndpointSliceController {
   readonly #scope: ControllerScope
   readonly #services
@@ -55,6 +60,7 @@ class EndpointSliceController {
   readonly #sliceTriggerTimes = new TriggerTimeTracker()
   readonly #endpointsTriggerTimes = new TriggerTimeTracker()
   readonly #deletionRevisions = new Map<string, number>() // Maps the key of a deleted Service to the revision at which it was deleted.
+  readonly #skipRetries = new Map<string, number>() // For each Service, how many syncs in a row have skipped a pod without a node.
   #zoneShares: ReadonlyMap<string, number> | undefined
 
   constructor(scope: ControllerScope) {
@@ -119,6 +125,7 @@ class EndpointSliceController {
 
   #serviceDeleted(service: Service): void {
     const key = objectKey(service.metadata)
+    this.#skipRetries.delete(key)
     this.#sliceTriggerTimes.forget(key)
     this.#endpointsTriggerTimes.forget(key)
     this.#deletionRevisions.set(key, Number(service.metadata.resourceVersion))
@@ -179,14 +186,29 @@ class EndpointSliceController {
         managedSlices.filter(slice => !isUsable(slice))
       ))
     )
-    if (errors.length === 0) return 'done'
+    const skipped = missingNodeErrors(service, pods, name => this.#nodes.store.get(name))
+    this.#retryWhileSkipping(key, skipped.length > 0)
+    if (errors.length === 0 && skipped.length === 0) return 'done'
+    const message = errors[0] ?? (skipped.length === 1 ? skipped[0] : `[${skipped.join(', ')}]`)
     this.#recorder.event(
       service,
       'Warning',
       'FailedToUpdateEndpointSlices',
-      `Error updating Endpoint Slices for Service ${key}: ${errors[0]}`
+      `Error updating Endpoint Slices for Service ${key}: ${message}`
     )
-    return 'retry'
+    return errors.length === 0 ? 'done' : 'retry'
+  }
+
+  /**
+   * Repeats a sync that skips pods with upstream's back-off, which clients see in the count of the Event. It is not a
+   * failed reconcile, so that `settled()` does not wait for it.
+   */
+  #retryWhileSkipping(key: string, isSkipping: boolean): void {
+    const retries = this.#skipRetries.get(key) ?? 0
+    this.#skipRetries.delete(key)
+    if (!isSkipping || retries === skipRetriesMax) return
+    this.#skipRetries.set(key, retries + 1)
+    this.#sliceQueue.addAfter(key, Math.min(skipBackOffMaxMs, skipBackOffBaseMs * 2 ** retries), 'cluster')
   }
 
   #addZoneHints(service: Service, groups: EndpointGroup[], slices: readonly EndpointSlice[], type: AddressType): readonly EndpointGroup[] {

@@ -31,6 +31,8 @@ class VolumeAttacher {
   readonly #lastWarnings = new Map<string, string>() // The last warning that was recorded for each pod and volume.
   /** For each volume, since when its attachments are not needed. As upstream, the wait starts again when the controller does. */
   readonly #unneededSinceMs = new Map<string, ReadonlyMap<string, number>>()
+  /** What deleted nodes last reported, for as long as they have attachments. Deleting a Node does not unmount its volumes. */
+  readonly #inUseOnDeletedNodes = new Map<string, readonly string[]>()
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
@@ -77,7 +79,12 @@ class VolumeAttacher {
     const onNodeUpdated = (old: Node, node: Node): void => {
       if (!deepEqual(detachFactsOf(old), detachFactsOf(node))) enqueueForNode(node)
     }
-    this.#nodes.addHandler({ update: onNodeUpdated, delete: enqueueForNode })
+    const onNodeDeleted = (node: Node): void => {
+      this.#inUseOnDeletedNodes.set(node.metadata.name ?? '', detachFactsOf(node).volumesInUse)
+      this.#nodeQueue.add(node.metadata.name ?? '')
+      enqueueForNode(node)
+    }
+    this.#nodes.addHandler({ add: enqueueForNode, update: onNodeUpdated, delete: onNodeDeleted })
   }
 
   #podsUsing(volume: PersistentVolume): readonly Pod[] {
@@ -99,7 +106,8 @@ class VolumeAttacher {
     const node = (nodeName: string) => this.#nodes.store.get(nodeName)
     const pods = requiresAttach(driver) ? this.#podsUsing(volume) : []
     const nowMs = this.#scope.ctx.clusterMs
-    const plan = planAttachments({ volume, pods, attachments, node, unneededSinceMs, nowMs })
+    const inUseOnDeletedNode = (nodeName: string) => this.#inUseOnDeletedNodes.get(nodeName)
+    const plan = planAttachments({ volume, pods, attachments, node, inUseOnDeletedNode, unneededSinceMs, nowMs })
     const { attach, detach, blockedPods, recheckAtMs } = plan
     if (plan.unneededSinceMs.size > 0) this.#unneededSinceMs.set(name, plan.unneededSinceMs)
     for (const { pod, message } of blockedPods) this.#warn(pod, name, message)
@@ -123,9 +131,10 @@ class VolumeAttacher {
   /** Updates the list of attached volumes in the node's status. */
   *#syncNodeStatus(name: string): Flow<ReconcileResult> {
     const node = this.#nodes.store.get(name)
+    const attachments = this.#attachments.store.byIndex('node', name)
+    if (node !== undefined || attachments.length === 0) this.#inUseOnDeletedNodes.delete(name)
     if (node === undefined) return 'done'
-    const attached = this.#attachments.store.byIndex('node', name).filter(({ status }) => status?.attached === true)
-    const names = attached.flatMap(({ spec }) => {
+    const names = attachments.filter(isMountable).flatMap(({ spec }) => {
       const csi = this.#volumes.store.get(spec.source?.persistentVolumeName ?? '')?.spec.csi
       return csi === undefined ? [] : [uniqueVolumeName(csi.driver ?? '', csi.volumeHandle ?? '')]
     })
@@ -159,6 +168,10 @@ class VolumeAttacher {
     this.#recorder.event(pod, 'Warning', 'FailedAttachVolume', message)
   }
 }
+
+/** A kubelet mounts what its node lists, so a volume is not listed while it is being detached. */
+const isMountable = ({ metadata, status }: VolumeAttachment): boolean =>
+  status?.attached === true && (metadata.deletionTimestamp === undefined || status.detachError !== undefined)
 
 const lastWarningsMax = 4096
 

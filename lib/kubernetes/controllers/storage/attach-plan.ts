@@ -12,6 +12,8 @@ export interface AttachPlanInput {
   /** All VolumeAttachments of the volume. */
   readonly attachments: readonly VolumeAttachment[]
   readonly node: (name: string) => Node | undefined
+  /** Returns the volumes that were in use on a node when it was deleted. */
+  readonly inUseOnDeletedNode?: (name: string) => readonly string[] | undefined
   /** Since when no pod has needed an attachment, by its name. It is the `unneededSinceMs` of the previous plan. */
   readonly unneededSinceMs: ReadonlyMap<string, number>
   readonly nowMs: number
@@ -27,7 +29,13 @@ export interface AttachPlan {
   readonly unneededSinceMs: ReadonlyMap<string, number>
 }
 
-/** As upstream, a volume is forcibly detached from an unready node once no pod has needed it there for this long. */
+interface DetachFacts {
+  readonly isOutOfService: boolean
+  readonly isReady: boolean
+  readonly volumesInUse: readonly string[]
+}
+
+/** As upstream, a volume is forcibly detached from an unready or deleted node once no pod has needed it there for this long. */
 const forceDetachAfterMs = 360_000
 const outOfServiceTaint = 'node.kubernetes.io/out-of-service'
 
@@ -48,7 +56,11 @@ function planDetach(input: AttachPlanInput): Pick<AttachPlan, 'detach' | 'rechec
     const sinceMs = input.unneededSinceMs.get(name) ?? nowMs
     unneededSinceMs.set(name, sinceMs)
     const attachedNode = node(nodeName)
-    const detachAtMs = attachedNode === undefined ? 0 : earliestDetachMs(volume, attachedNode, sinceMs)
+    const facts =
+      attachedNode === undefined
+        ? { isOutOfService: false, isReady: false, volumesInUse: input.inUseOnDeletedNode?.(nodeName) ?? [] }
+        : detachFactsOf(attachedNode)
+    const detachAtMs = earliestDetachMs(volume, facts, sinceMs)
     if (detachAtMs <= nowMs) detach.push(attachment)
     else if (detachAtMs !== Number.POSITIVE_INFINITY) recheckAtMs = Math.min(recheckAtMs ?? detachAtMs, detachAtMs)
   }
@@ -72,14 +84,14 @@ const allowsMultiAttach = ({ spec: { accessModes = [] } }: PersistentVolume): bo
   accessModes.length === 0 || accessModes.some(mode => mode === 'ReadWriteMany' || mode === 'ReadOnlyMany')
 
 /** Returns the earliest time at which the volume can be detached from a node where no pod needs it. */
-function earliestDetachMs({ spec: { csi } }: PersistentVolume, node: Node, unneededSinceMs: number): number {
-  const { isOutOfService, isReady, volumesInUse } = detachFactsOf(node)
+function earliestDetachMs({ spec: { csi } }: PersistentVolume, facts: DetachFacts, unneededSinceMs: number): number {
+  const { isOutOfService, isReady, volumesInUse } = facts
   if (isOutOfService || !volumesInUse.includes(uniqueVolumeName(csi?.driver ?? '', csi?.volumeHandle ?? ''))) return 0
   return isReady ? Number.POSITIVE_INFINITY : unneededSinceMs + forceDetachAfterMs
 }
 
 /** Returns all that a plan reads from a node. When any of it changes, the node's volumes need a new plan. */
-export const detachFactsOf = ({ spec, status }: Node) => ({
+export const detachFactsOf = ({ spec, status }: Node): DetachFacts => ({
   isOutOfService: spec?.taints?.some(({ key }) => key === outOfServiceTaint) === true,
   isReady: findCondition(status?.conditions, 'Ready')?.status === 'True',
   volumesInUse: status?.volumesInUse ?? []
