@@ -111,6 +111,7 @@ export function assembleKubelet(
     facts,
     pressure,
     runtime: runtimes.defaultRuntime,
+    isRebooted: options.boot !== undefined,
     ...resolveNodeIntervals(options, !runtimes.defaultRuntime.capabilities.programs),
     ...(plugins && { plugins: () => plugins.status }),
     onRegistered: () => {

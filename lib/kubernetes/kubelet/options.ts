@@ -18,6 +18,8 @@ export interface KubeletOptions extends NodeArgs, StaticPodsOptions, Partial<Nod
   readonly root?: string
   /** The TLS settings of the kubelet's HTTPS server. Without them, the server is not started. */
   readonly tls?: NonNullable<HttpListenOptions['tls']>
+  /** Whether the machine was down before this start. The supervisor sets this. */
+  readonly boot?: 'restarted' | 'replaced'
   /** The pod faults that are active when the kubelet starts. The supervisor sets this. */
   readonly faults?: readonly PodFault[]
 }

@@ -13,6 +13,7 @@ import type { NodePressure } from '../eviction/node-pressure.js'
 import { type KubeletNodeConfig, newNode } from '../node/build-node-status-and-lease.js'
 import type { ResizeRejection } from '../pods/resize.js'
 import {
+  checkNodeAffinity,
   checkPodFits,
   checkPodOs,
   checkSysctls,
@@ -98,6 +99,23 @@ export class PodAdmission {
         return this.#decide(pod, reservation, checkPodFits(pod, reservation, this.#node, this.load), runningPods)
       yield* sleep('real', retryMs)
     }
+  }
+
+  /**
+   * Returns the rejections, by UID, of pods from before a restart whose node affinity no longer holds. Upstream admits
+   * all pods again at each start, so a label that was removed long ago ends them then.
+   */
+  *readmit(pods: readonly Pod[]): Flow<ReadonlyMap<string, PodRejection>> {
+    const rejections = new Map<string, PodRejection>()
+    const doubtful = pods.filter(pod => checkNodeAffinity(pod, this.#localNode) !== undefined)
+    if (doubtful.length === 0) return rejections
+    const found = yield* this.#client.get(resources.nodes, { name: this.#name })
+    if (!found.ok) return rejections
+    for (const pod of doubtful) {
+      const rejection = checkNodeAffinity(pod, nodeFactsOf(found.value))
+      if (rejection !== undefined) rejections.set(pod.metadata.uid ?? '', rejection)
+    }
+    return rejections
   }
 
   #decide(

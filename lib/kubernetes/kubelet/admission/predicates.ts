@@ -155,13 +155,17 @@ const predicateRejection = (name: string, detail: string): PodRejection => ({
   message: `Predicate ${name} failed: ${detail}`
 })
 
-function checkPredicates({ spec }: Pod, { ports }: PodReservation, node: NodeFacts, load: NodeLoad): PodRejection | undefined {
+export function checkNodeAffinity({ spec }: Pod, node: NodeFacts): PodRejection | undefined {
   const terms = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms
   const required = compileRequired(spec.nodeSelector, terms)
-  if (required !== undefined && !matchesRequired(required, node)) {
-    return predicateRejection('NodeAffinity', "node(s) didn't match Pod's node affinity/selector")
-  }
+  if (required === undefined || matchesRequired(required, node)) return undefined
+  return predicateRejection('NodeAffinity', "node(s) didn't match Pod's node affinity/selector")
+}
+
+function checkPredicates(pod: Pod, { ports }: PodReservation, node: NodeFacts, load: NodeLoad): PodRejection | undefined {
+  const mismatch = checkNodeAffinity(pod, node)
+  if (mismatch !== undefined) return mismatch
   if (load.conflicts(ports)) return predicateRejection('NodePorts', "node(s) didn't have free ports for the requested pod ports")
-  const hasUntoleratedTaint = node.taints.some(taint => taint.effect === 'NoExecute' && !toleratesTaint(spec.tolerations ?? [], taint))
+  const hasUntoleratedTaint = node.taints.some(taint => taint.effect === 'NoExecute' && !toleratesTaint(pod.spec.tolerations ?? [], taint))
   return hasUntoleratedTaint ? predicateRejection('TaintToleration', "node(s) had taints that the pod didn't tolerate") : undefined
 }

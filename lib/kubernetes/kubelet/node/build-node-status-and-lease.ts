@@ -194,11 +194,12 @@ const conditionTable: readonly (readonly [type: string, ailment: NodeProblem, we
   ]
 ]
 
-/** Returns the event reason for each node condition that changed. */
-export const conditionEvents = (before: readonly NodeProblem[], now: readonly NodeProblem[]): readonly string[] =>
-  conditionTable.flatMap(([, problem, healthy, unhealthy]) =>
-    before.includes(problem) === now.includes(problem) ? [] : [now.includes(problem) ? unhealthy.event : healthy.event]
-  )
+/** Returns the event reason for each condition whose status differs from that in `old`. */
+export const conditionEvents = (old: readonly Condition[] | undefined, problems: readonly NodeProblem[]): readonly string[] =>
+  conditionTable.flatMap(([type, problem, healthy, unhealthy]) => {
+    const { status, event } = problems.includes(problem) ? unhealthy : healthy
+    return findCondition(old, type)?.status === status ? [] : [event]
+  })
 
 function nodeConditions(old: readonly Condition[], nowMs: number, problems: readonly NodeProblem[]): Condition[] {
   const now = formatTime(nowMs)

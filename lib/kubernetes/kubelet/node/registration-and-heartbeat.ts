@@ -6,9 +6,10 @@
 
 import { type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
 import { type ApiClient, type ClientContext, type EventRecorder, isAlreadyExists, isNotFound, resources } from '../../client/index.js'
+import type { Node } from '../../kinds/index.js'
 import { formatMicroTime } from '../../object/index.js'
 import type { ContainerRuntime } from '../container-runtime-interface.js'
-import type { NodePressure, NodeProblem } from '../eviction/node-pressure.js'
+import type { NodePressure } from '../eviction/node-pressure.js'
 import {
   conditionEvents,
   type KubeletNodeConfig,
@@ -41,6 +42,8 @@ export interface NodeAgentOptions extends NodeIntervals {
   readonly facts: KubeletNodeConfig
   readonly pressure: NodePressure
   readonly runtime: Pick<ContainerRuntime, 'status'>
+  /** Whether the machine has restarted, and not only its kubelet. */
+  readonly isRebooted?: boolean
   /** Returns the fields that plugins contribute to the node's status. */
   readonly plugins?: () => PluginStatus
   /** Called once the Node exists and reports Ready. */
@@ -70,7 +73,8 @@ export class NodeAgent {
   #uid: string | undefined
   #reportedAtMs = 0
   #renewedAtMs = 0
-  #problems: readonly NodeProblem[] = []
+  #bootId: string
+  #isUnschedulable = false
   #flows: FlowHandle[] = []
 
   constructor(ctx: ClientContext, client: ApiClient, recorder: EventRecorder, options: NodeAgentOptions) {
@@ -78,6 +82,7 @@ export class NodeAgent {
     this.#client = client
     this.#recorder = recorder
     this.#options = options
+    this.#bootId = options.facts.ids.boot
   }
 
   get registered(): boolean {
@@ -98,9 +103,11 @@ export class NodeAgent {
   }
 
   *#maintainNode(): Flow<void> {
-    while (!(yield* this.#register())) yield* sleep('real', retryMs)
+    let registration = yield* this.#register()
+    for (; registration === undefined; registration = yield* this.#register()) yield* sleep('real', retryMs)
     this.#options.onRegistered?.()
     this.#recordEvent('Starting', 'Starting kubelet.')
+    if (registration.existing !== undefined) this.#recordRestartEvents(registration.existing)
     this.#flows.push(this.#ctx.run(this.#maintainLease()))
     for (;;) {
       yield* sleep('cluster', this.#nextDelayMs(this.#options.statusCheckMs, 0))
@@ -108,45 +115,68 @@ export class NodeAgent {
     }
   }
 
-  #recordEvent(reason: string, message: string): void {
-    const { name } = this.#options.facts
-    this.#recorder.event({ kind: 'Node', name, uid: name }, 'Normal', reason, message)
+  #recordRestartEvents(existing: Node): void {
+    const { facts, isRebooted, togetherAtMs } = this.#options
+    // Nodes that share a thread belong to a large cluster, whose start would take much longer with four more writes for each.
+    if (togetherAtMs === undefined) {
+      // Upstream computes a new Node at every start, and records its pressure conditions as changes.
+      this.#recordStatusEvents(conditionEvents([{ type: 'Ready', status: 'True' }], []))
+      this.#recordEvent('NodeAllocatableEnforced', 'Updated Node Allocatable limit across pods')
+    }
+    if (isRebooted === true && existing.status?.nodeInfo?.bootID)
+      this.#recordEvent('Rebooted', `Node ${facts.name} has been rebooted, boot id: ${this.#bootId}`, 'Warning')
   }
 
-  *#register(): Flow<boolean> {
-    const { facts } = this.#options
+  #recordStatusEvents(reasons: readonly string[]): void {
+    for (const reason of reasons) this.#recordEvent(reason, `Node ${this.#options.facts.name} status is now: ${reason}`)
+  }
+
+  #recordEvent(reason: string, message: string, type: 'Normal' | 'Warning' = 'Normal'): void {
+    const { name } = this.#options.facts
+    this.#recorder.event({ kind: 'Node', name, uid: name }, type, reason, message)
+  }
+
+  /** Returns undefined if it fails. `existing` is the Node that an earlier start has left. */
+  *#register(): Flow<{ readonly existing?: Node } | undefined> {
+    const { facts, isRebooted } = this.#options
     const nowMs = this.#ctx.clusterMs
     const created = yield* this.#client.create(resources.nodes, newNode(facts, nowMs))
     if (created.ok) {
       this.#uid = created.value.metadata.uid ?? ''
       this.#reportedAtMs = nowMs
-      return true
+      return {}
     }
     if (!isAlreadyExists(created)) {
       this.#ctx.log('cannot register', { node: facts.name, reason: created.error.reason, message: created.error.message })
-      return false
+      return undefined
     }
     const patch = { metadata: { labels: nodeLabels(facts) }, spec: podRanges(facts) }
     const found = yield* this.#client.get(resources.nodes, { name: facts.name })
-    if (!found.ok) return false
+    if (!found.ok) return undefined
     // A podCIDR, once set, does not change.
     const allowedPatch = found.value.spec?.podCIDR === undefined ? patch : { metadata: patch.metadata }
     const patched = yield* this.#client.patch(resources.nodes, { name: facts.name }, allowedPatch)
-    if (!patched.ok) return false
+    if (!patched.ok) return undefined
     this.#uid = patched.value.metadata.uid ?? ''
-    return yield* this.#report(true)
+    // The Node is the only record of the boot ID that outlasts the kubelet.
+    this.#bootId =
+      isRebooted === true ? `${facts.name}-${Math.floor(nowMs).toString(36)}` : found.value.status?.nodeInfo?.bootID || this.#bootId
+    return (yield* this.#report(true)) ? { existing: found.value } : undefined
   }
 
   *#report(force = false): Flow<boolean> {
     const { facts, statusReportMs, pressure } = this.#options
     const nowMs = this.#ctx.clusterMs
     const problems = pressure.problems(nowMs)
-    for (const event of conditionEvents(this.#problems, problems)) this.#recordEvent(event, `Node ${facts.name} status is now: ${event}`)
-    this.#problems = problems
     const found = yield* this.#client.get(resources.nodes, { name: facts.name })
     if (!found.ok) return false
     this.#uid = found.value.metadata.uid ?? ''
-    const baseStatus = withRuntime(nodeStatus(facts, found.value, nowMs, problems), this.#options.runtime.status)
+    const isUnschedulable = found.value.spec?.unschedulable === true
+    if (isUnschedulable !== this.#isUnschedulable) this.#recordStatusEvents([isUnschedulable ? 'NodeNotSchedulable' : 'NodeSchedulable'])
+    this.#isUnschedulable = isUnschedulable
+    this.#recordStatusEvents(conditionEvents(found.value.status?.conditions, problems))
+    const config = { ...facts, ids: { ...facts.ids, boot: this.#bootId } }
+    const baseStatus = withRuntime(nodeStatus(config, found.value, nowMs, problems), this.#options.runtime.status)
     const status = withPlugins(baseStatus, this.#options.plugins?.())
     if (!force && nowMs - this.#reportedAtMs < statusReportMs && !nodeStatusChanged(found.value.status, status)) return true
     // A strategic merge uses the address type as its key, which would collapse two addresses of one type. The patch
@@ -192,6 +222,12 @@ export class NodeAgent {
     const timeoutMs = Math.min(leaseTimeoutMs, this.#options.leaseRenewMs)
     const renewed = yield* this.#client.patch(resources.leases, leaseKey, { spec }, { timeoutMs, responseFields: [] })
     if (renewed.ok || !isNotFound(renewed)) return renewed.ok
+    // A Lease that has disappeared may have been collected with its Node. As upstream, none is created without an owner.
+    if (this.#renewedAtMs > 0) {
+      const owner = yield* this.#client.get(resources.nodes, { name }, { timeoutMs })
+      if (!owner.ok) return false
+      this.#uid = owner.value.metadata.uid ?? ''
+    }
     const lease = nodeLease(name, this.#uid ?? '', this.#ctx.clusterMs)
     const created = yield* this.#client.create(resources.leases, lease, { timeoutMs })
     if (!created.ok) this.#ctx.log('no lease', { node: name, reason: created.error.reason, message: created.error.message })

@@ -152,6 +152,12 @@ export class PodWorker {
     this.sync()
   }
 
+  /** Rejects a pod from before a kubelet restart. It fails only when its containers have stopped. */
+  rejectAdopted({ reason, message }: PodRejection): void {
+    if (this.#isFinished || !this.evict({ reason, message: `Pod was rejected: ${message}` }, false)) return
+    this.#host.recorder.event(eventReferenceOf({ pod: this.#pod }), 'Warning', reason, message)
+  }
+
   /**
    * Terminates and fails the pod, for example because of node pressure, a storage limit, shutdown or preemption.
    * Returns false if it is already terminating.

@@ -78,7 +78,17 @@ export class PodWorkers {
    */
   takeOver(pods: readonly Pod[]): void {
     const workers = [...pods].sort(byAge).map(pod => this.#newWorker(pod))
+    const adopted = workers.filter(worker => !worker.awaitsAdmission)
     for (const worker of workers) this.#start(worker)
+    if (adopted.length > 0) this.#ctx.run(this.#readmit(adopted))
+  }
+
+  *#readmit(workers: readonly PodWorker[]): Flow<void> {
+    const rejections = yield* this.#admission.readmit(workers.map(({ pod }) => pod))
+    for (const worker of workers) {
+      const rejection = rejections.get(worker.uid)
+      if (rejection !== undefined) worker.rejectAdopted(rejection)
+    }
   }
 
   add(pod: Pod): void {

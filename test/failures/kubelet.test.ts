@@ -1,0 +1,91 @@
+// Tests what a kubelet reports after a restart, a reboot, a partition and the deletion of its Node.
+
+import '../slow.js'
+import t from 'tap'
+import { Cluster, inDefault } from './simulated-cluster.js'
+
+const small = { nodes: 2, stores: 1 }
+const nodePath = '/api/v1/nodes/worker-1'
+const healthy = ['NodeHasNoDiskPressure', 'NodeHasSufficientMemory', 'NodeHasSufficientPID']
+
+const kubeletEvents = (cluster: Cluster) =>
+  cluster.get('/api/v1/events?fieldSelector=involvedObject.name%3Dworker-1,source%3Dkubelet').items
+/** Returns the sorted reasons of the kubelet's Events, except that of its first start. */
+const laterReasons = (cluster: Cluster): string[] =>
+  kubeletEvents(cluster)
+    .slice(1)
+    .map(({ reason }) => reason)
+    .sort()
+
+t.test('a restarted kubelet records the Events of a start', async t => {
+  const cluster = new Cluster(small)
+  cluster.inject('kill', 'worker-1/kubelet')
+  cluster.wait(5)
+  t.strictSame(laterReasons(cluster), ['NodeAllocatableEnforced', ...healthy, 'Starting'])
+})
+
+t.test('a kubelet that returns from a partition records each condition that it restores', async t => {
+  const cluster = new Cluster(small)
+  cluster.inject('partition', 'worker-1')
+  cluster.until('the node is lost', () => cluster.nodeStatus('worker-1') === 'Unknown')
+  cluster.inject('heal', [], { all: true })
+  cluster.until('the node is back', () => cluster.nodeStatus('worker-1') === 'True')
+  cluster.wait(1)
+  t.strictSame(laterReasons(cluster), [...healthy, 'NodeReady'])
+})
+
+t.test('a kubelet records that its node was cordoned and uncordoned', async t => {
+  const cluster = new Cluster(small)
+  for (const unschedulable of [true, false]) {
+    cluster.request('PATCH', nodePath, { spec: { unschedulable } })
+    cluster.wait(61)
+  }
+  t.strictSame(laterReasons(cluster), ['NodeNotSchedulable', 'NodeSchedulable'])
+})
+
+t.test('a reboot changes the boot ID, and a restart of the kubelet does not', async t => {
+  const cluster = new Cluster(small)
+  const bootId = () => cluster.get(nodePath).status.nodeInfo.bootID
+  const first = bootId()
+  cluster.inject('kill', 'worker-1')
+  cluster.wait(10)
+  const second = bootId()
+  t.not(second, first)
+  cluster.inject('kill', 'worker-1/kubelet')
+  cluster.wait(10)
+  t.equal(bootId(), second)
+  t.strictSame(
+    kubeletEvents(cluster).flatMap(({ reason, type, message }) => (reason === 'Rebooted' ? `${type}: ${message}` : [])),
+    [`Warning: Node worker-1 has been rebooted, boot id: ${second}`]
+  )
+})
+
+t.test('a restarted kubelet rejects a running pod whose node selector no longer matches', async t => {
+  const cluster = new Cluster(small)
+  const statusOf = (name: string) => cluster.get(`${inDefault}/pods/${name}`).status
+  cluster.request('PATCH', nodePath, { metadata: { labels: { kept: 'yes', removed: 'yes' } } })
+  for (const name of ['kept', 'removed']) cluster.runPod(name, { nodeSelector: { [name]: 'yes' } })
+  cluster.request('PATCH', nodePath, { metadata: { labels: { removed: null } } })
+  cluster.wait(10)
+  t.equal(statusOf('removed').phase, 'Running')
+  cluster.inject('kill', 'worker-1/kubelet')
+  cluster.wait(5)
+  t.hasStrict(statusOf('removed'), { phase: 'Failed', reason: 'NodeAffinity' })
+  t.ok(statusOf('removed').containerStatuses[0].state.terminated)
+  t.equal(statusOf('kept').phase, 'Running')
+})
+
+t.test('a kubelet creates its deleted Lease again, but not while its Node is deleted', async t => {
+  const cluster = new Cluster(small)
+  const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases'
+  const hasLease = () => cluster.try('GET', `${leases}/worker-1`).ok
+  cluster.wait(1)
+  cluster.request('DELETE', `${leases}/worker-1`)
+  cluster.until('the Lease is back', hasLease, 11)
+  cluster.request('DELETE', nodePath)
+  cluster.until('the Lease is collected', () => !hasLease(), 30)
+  const changes = []
+  cluster.host.watch(`${leases}?watch=1&fieldSelector=metadata.name%3Dworker-1`, 60_000, ({ type }) => changes.push(type))
+  cluster.wait(30)
+  t.strictSame(changes, [])
+})
