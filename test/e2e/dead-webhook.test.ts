@@ -41,7 +41,7 @@ t.test('kabuki up on data with a webhook that hangs comes up, and says how to ge
   await second.kubectlOk('delete', 'validatingwebhookconfiguration', 'dead')
   await second.kubectlOk('run', 'web', '--image=nginx')
   await second.kubectlOk('wait', '--for=condition=Ready', 'pod/web')
-  t.notMatch(await second.kabukiOk('status'), 'webhook')
+  t.notMatch(await second.kabukiOk('status'), wayOut)
 })
 
 t.test('reset() removes a dead webhook that has stopped the leaders', { timeout: 200_000 }, async t => {

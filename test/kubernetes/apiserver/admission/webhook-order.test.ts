@@ -134,8 +134,9 @@ t.test('built-in plugins validate a pod again after a webhook mutates it', async
   t.match((await createMutatedPod('overhead', { cpu: '1' })).body.message, /Overhead set without corresponding RuntimeClass/)
 })
 
-t.test('external clients cannot skip webhooks in kube-system or the not-ready taint on new nodes', { skip: noKubectl }, async t => {
-  t.strictSame((await observe(() => cluster.post('/api/v1/namespaces/kube-system/configmaps', configMap('own')))).calls, [])
+t.test('no client skips webhooks in kube-system, and external ones get the not-ready taint on new nodes', { skip: noKubectl }, async t => {
+  const { calls } = await observe(() => cluster.post('/api/v1/namespaces/kube-system/configmaps', configMap('own')))
+  t.strictSame(calls, ['mutating CREATE', 'validating CREATE'])
   const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'a' }, status: { conditions: [{ type: 'Ready', status: 'True' }] } }
   const objects = [{ ...configMap('a'), metadata: { name: 'a', namespace: 'kube-system' } }, node]
   reviews = []
