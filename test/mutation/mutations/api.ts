@@ -170,11 +170,7 @@ export const apiMutations: readonly Mutation[] = [
     modelledOn:
       'Kubernetes [KEP-365](https://github.com/kubernetes/enhancements/tree/master/keps/sig-api-machinery/365-paginated-lists): all pages of a list are of one revision',
     file: 'lib/kubernetes/apiserver/verbs/list-pagination.ts',
-    // The code checks that the cache is still at that revision both before and after it queries the store, so we remove both checks.
-    replace: [
-      ['if (revision <= cache.revision && revision >= cacher.lastRevision) {', 'if (revision <= cache.revision) {'],
-      ['if (cacher.lastRevision <= revision) return readPageFromCache(', 'return readPageFromCache(']
-    ],
+    replace: [['if (cacher.lastRevision <= revision) return readPageFromCache(', 'if (revision > 0) return readPageFromCache(']],
     workload: 'apiservers',
     caught: { seeds: 6, of: 12 },
     seedsMax: 20,

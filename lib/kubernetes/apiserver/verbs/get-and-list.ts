@@ -40,15 +40,14 @@ export function* list(registry: Registry, call: ResourceCall): Flow<HttpReply> {
   if (call.accepted.isSingleObject === true) throw errors.notAcceptableList(call.resource.kind.kind)
   const serializer = listSerializer(call)
   if (!isServedByStore(call, options)) checkCacheIsLive(registry)
-  // As upstream, a list with `resourceVersion=0` is not paginated.
-  const ignoresLimit = options.version === '0' && options.continueToken === ''
+  // As upstream, a list with `resourceVersion=0` is not paginated. An informer's is, because each page is one message.
+  const ignoresLimit = options.version === '0' && options.continueToken === '' && call.accepted.light !== true
   const page = yield* readPage(registry, call, serializer, ignoresLimit ? { ...options, limit: 0 } : options)
   return listReply(registry, serializer, page)
 }
 
 /** Returns whether upstream reads this list from etcd while its cache is not ready. */
-function isServedByStore({ query }: ResourceCall, { limit, match, continueToken }: ListOptions): boolean {
-  if (match === 'Exact' || continueToken !== '') return true
+function isServedByStore({ query }: ResourceCall, { limit }: ListOptions): boolean {
   return limit > 0 && !query.get('labelSelector') && !query.get('fieldSelector')
 }
 

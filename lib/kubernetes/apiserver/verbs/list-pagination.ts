@@ -1,5 +1,5 @@
-// Reads one page of a list at a single revision. It uses the watch cache if that has the right state, and otherwise the
-// store's history.
+// Reads one page of a list at a single revision. As with upstream's ListFromCacheSnapshot, it uses the watch cache if
+// its history reaches back that far, and otherwise the store's history.
 //
 // A list at a revision returns exactly the objects of that revision, or is rejected as expired. Each page continues
 // where the previous one ended, at the same revision.
@@ -22,6 +22,9 @@ import { awaitRevision, parseRevision } from './wait-for-resource-version.js'
 const storePageMax = 1000 // The maximum number of keys per store read, when the cache cannot serve the list.
 /** An in-process component receives a page as one message. If its list has a limit, a page therefore also ends at this size. */
 const internalPageBytesMax = 64 << 20
+const compactionIntervalMs = 300_000 // The default of upstream's --etcd-compaction-interval.
+/** This leaves time to skip one silent member of the store. */
+const compactionProbeTimeoutMs = 2_000
 
 export interface ListPage {
   readonly entries: readonly CacheEntry[]
@@ -91,17 +94,36 @@ export function checkReadable({ transformer }: Registry, prefix: string): void {
 }
 
 function* readPageAtRevision(listContext: ListContext, revision: number, start: string, isContinuation: boolean): Flow<ListPage> {
-  const { registry, call, serializer, selection, limit } = listContext
-  const { cache, store } = registry
+  const { registry, call } = listContext
   const { cacher } = call
-  if (revision <= cache.revision && revision >= cacher.lastRevision) {
-    // A token must expire when the store is compacted, even if the cache could still serve it, so that clients see the expiry.
-    const probe = isContinuation ? yield* store.range({ key: start, revision, limit: 1 }, call.deadlineMs) : undefined
-    if (probe?.ok === false) throw historyError(listContext, probe.error.code, revision, start)
-    yield* prepareForSelection(listContext)
-    // The cache may have advanced while we waited. In that case, read from the store.
-    if (cacher.lastRevision <= revision) return readPageFromCache(listContext, start, revision)
-  }
+  if (revision > registry.cache.revision) yield* awaitRevision(registry, String(revision), call.deadlineMs)
+  if (registry.cache.staleSinceMs !== undefined) return yield* readPageFromStore(listContext, revision, start, isContinuation)
+  if (yield* hasExpired(registry, revision, start))
+    throw historyError(listContext, 'compacted', revision, isContinuation ? start : undefined)
+  // If the kind has not changed since, the cacher and its indexes serve the list. It may change during the preparation.
+  if (cacher.lastRevision <= revision) yield* prepareForSelection(listContext)
+  if (cacher.lastRevision <= revision) return readPageFromCache(listContext, start, revision)
+  if (revision < cacher.historyStartRevision) return yield* readPageFromStore(listContext, revision, start, isContinuation)
+  const snapshotContext = { ...listContext, call: { ...call, cacher: cacher.asOf(revision) } }
+  yield* prepareForSelection(snapshotContext)
+  return readPageFromCache(snapshotContext, start, revision)
+}
+
+/**
+ * Upstream's cache follows only the API server's periodic compaction (storage/cacher/compactor.go), which spares the
+ * revisions of the last interval. So a younger revision outlives any compaction, such as one by `etcdctl compact`.
+ */
+function* hasExpired({ ctx, cache, store }: Registry, revision: number, key: string): Flow<boolean> {
+  if (revision > cache.ages.revisionBefore(ctx.nowMs - compactionIntervalMs)) return false
+  // A serializable read needs no quorum.
+  const probe = yield* store.rawRange({ key, revision, keysOnly: true, serializable: true }, ctx.nowMs + compactionProbeTimeoutMs)
+  return !probe.ok && probe.error.code === 'compacted'
+}
+
+function* readPageFromStore(listContext: ListContext, revision: number, start: string, isContinuation: boolean): Flow<ListPage> {
+  const { registry, call, serializer, selection, limit } = listContext
+  const { store } = registry
+  const { cacher } = call
   const builder = new PageBuilder(listContext)
   const end = prefixEnd(selection.prefix)
   let rest: Remainder | undefined = { next: start, remaining: 0 }

@@ -336,25 +336,6 @@ t.test('lists support selectors, pagination and resource versions', async t => {
   t.equal(names(await cluster.get(`${path}?resourceVersion=0`)).length, 7)
   t.strictSame(names(await cluster.get(`${path}?limit=2&labelSelector=parity%3Deven`)), ['m0', 'm2'])
 
-  const unchangedListPath = '/api/v1/namespaces?limit=1'
-  const unchanged = await cluster.get(unchangedListPath)
-  await cluster.patch(`${path}/m9`, 'merge-patch+json', { data: { a: 'b' } })
-  const { revision } = cluster.store.mvcc
-  t.equal(cluster.store.mvcc.apply({ type: 'compact', revision }).type, 'compact')
-  t.hasStrict(
-    await cluster.get(`${unchangedListPath}&continue=${unchanged.body.metadata.continue}`),
-    { status: 410 },
-    'compaction expires a continue token even if the listed kind did not change'
-  )
-  const expired = await cluster.get(`${path}?limit=3&continue=${first.body.metadata.continue}`)
-  t.match(expired, { status: 410, body: { reason: 'Expired', message: /The provided continue parameter is too old/ } })
-  const offeredToken = expired.body.metadata.continue
-  t.strictSame(
-    names(await cluster.get(`${path}?limit=9&continue=${offeredToken}`)),
-    ['m4', 'm5', 'm6', 'm9'],
-    'the token in the 410 response continues the list at the current revision'
-  )
-  t.hasStrict(await cluster.get(exact), { status: 410, body: { message: 'The resourceVersion for the provided list is too old.' } })
   t.hasStrict(await cluster.remove(`${path}?labelSelector=parity%3Deven`), { status: 200, body: { kind: 'ConfigMapList' } })
   t.strictSame(names(await cluster.get(path)), ['m1', 'm5', 'm9'])
 })

@@ -142,6 +142,7 @@ export class CacheReflector {
   *#monitorStore(): Flow<void> {
     while (this.#store.restored === undefined) {
       const { revision } = this.#cache
+      this.#cache.ages.observe(revision, this.#callbacks.nowMs)
       yield* sleep('real', silenceMs)
       if (!this.ready || this.#cache.staleSinceMs !== undefined || !(yield* this.#isStoreLost(revision))) continue
       this.#callbacks.log('the store does not respond: all watches end')

@@ -12,6 +12,7 @@ import type { StoreEvent, StoreKeyValue, StoreWatchBatch } from '../../../../sto
 import type { Kind } from '../../../kinds/index.js'
 import type { Schemas } from '../../../object/index.js'
 import { type Catalogue, prefixOf, type Resource, registryRoot } from '../../resources/catalogue.js'
+import { RevisionAges } from '../revision-ages.js'
 import { CacheEntry, EntryFormat } from './entry.js'
 import { EntryIndex, type IndexSpec } from './entry-index.js'
 
@@ -61,6 +62,8 @@ export class Cacher {
    * when it is used, and is dropped once the history no longer reaches back to its revision.
    */
   #indexes: EntryIndex[] = []
+  /** The latest result of `asOf`, so that the pages of a list share one snapshot and its indexes. */
+  #snapshot: Cacher | undefined
 
   constructor(kind: Kind, format = new EntryFormat(kind)) {
     this.prefix = prefixOf(kind)
@@ -138,6 +141,7 @@ export class Cacher {
 
   /** Returns a snapshot of the objects at an older revision, which must still be covered by the history. */
   asOf(revision: number): Cacher {
+    if (this.#snapshot?.frozenAt === revision) return this.#snapshot
     const older = new Cacher(this.format.kind, this.format)
     older.frozenAt = revision
     older.#entries = this.#entries.clone()
@@ -145,6 +149,7 @@ export class Cacher {
       if (prev === undefined) older.#entries.delete(entry.key)
       else older.#entries.set(entry.key, prev)
     }
+    this.#snapshot = older
     return older
   }
 
@@ -162,6 +167,7 @@ export class Cacher {
     this.#first = 0
     this.#historyBytes = 0
     this.#indexes = []
+    this.#snapshot = undefined
     this.historyStartRevision = revision
     this.lastRevision = revision
   }
@@ -203,6 +209,7 @@ export class Cacher {
       this.#historyBytes -= oldest.entry.sizeBytes
       this.historyStartRevision = oldest.revision
     }
+    if (this.#snapshot !== undefined && (this.#snapshot.frozenAt as number) < this.historyStartRevision) this.#snapshot = undefined
     while (this.#indexes.length > 0 && (this.#indexes[0] as EntryIndex).revision < this.historyStartRevision) this.#indexes.shift()
     if (this.#first > Math.min(historyEventsMax, this.#history.length / 2)) {
       this.#history = this.#history.slice(this.#first)
@@ -220,6 +227,8 @@ export class WatchCache {
   revision = 0
   /** When the store was given up as unresponsive, on the real clock. Loading the cache again clears this. */
   staleSinceMs: number | undefined
+  /** When the cache reached its revisions, on the real clock. */
+  readonly ages = new RevisionAges()
   /** The keys under `/registry/ranges/`, which represent allocated IP addresses and ports. */
   readonly allocatedKeys = new Set<string>()
   readonly #byName = new Map<string, Cacher>()
