@@ -50,6 +50,8 @@ const requestTimeoutMs = 60_000
 /** The limit on concurrent HTTP requests, including watches. */
 const requestsMax = 32_768
 const bookmarkEveryMs = 60_000
+/** By default, etcd reports its progress to an idle watch every ten minutes. */
+const bookmarkRoundsPerProgress = 10
 const watchFaultPollMs = 5
 
 type WatchHandlerContext = HandlerContext<ServerProtocol, ServerTimer, ReturnType<ServerProtocol['watch']>>
@@ -71,6 +73,7 @@ export class ApiServer {
   readonly #watches = new OpenWatches()
   #watchFaultFlows: FlowHandle[] = []
   #rules: readonly ApiRule[] = []
+  #bookmarkRounds = 0
   #environment: BootstrapEnvironment | undefined
   readonly #replicas: readonly string[] | undefined
   #lease: { readonly leases: ServerLeases; readonly renewal: FlowHandle } | undefined
@@ -294,6 +297,8 @@ export class ApiServer {
 
   sendBookmarks(): void {
     this.#ctx.timer('bookmarks', 'real', bookmarkEveryMs)
+    this.#bookmarkRounds++
+    if (this.#bookmarkRounds % bookmarkRoundsPerProgress === 0) this.components.storage.cache.notifyProgress()
     this.#convertedWatches.sendBookmarks()
   }
 

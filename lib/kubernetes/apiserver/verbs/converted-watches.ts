@@ -21,7 +21,7 @@ export class ConvertedWatches {
     this.#output = output
   }
 
-  /** Sends a bookmark to the watchers that requested bookmarks, except in groups that have events waiting for conversion. */
+  /** Sends a bookmark to the watchers that are due one, except in groups that have events waiting for conversion. */
   sendBookmarks(): void {
     const { revision } = this.#egress.cache
     for (const group of this.#broadcast.watcherGroups()) {

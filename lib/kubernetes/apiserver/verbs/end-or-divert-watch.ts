@@ -45,7 +45,7 @@ export class OpenWatch {
   readonly #broadcast: WatchBroadcaster
   #listener: WatchListener
   #diversion: Sink<Uint8Array> | undefined
-  #membership: { readonly group: WatcherGroup; readonly bookmarks: boolean } | undefined
+  #membership: { readonly group: WatcherGroup; readonly bookmarksAfter: number | undefined } | undefined
 
   constructor(broadcast: WatchBroadcaster, call: ResourceCall, serializer: ResponseSerializer, client: WatchChannel) {
     this.#broadcast = broadcast
@@ -67,11 +67,19 @@ export class OpenWatch {
     return this.#diversion === undefined && !this.isClosed ? yield* this.client.send(bytes) : this.tell(bytes)
   }
 
-  /** Subscribes the watch to future events. Returns its watcher group, or undefined if the watch has ended. */
-  join(selection: Selection, bookmarks: boolean): WatcherGroup | undefined {
+  get isDueBookmark(): boolean {
+    const membership = this.#membership
+    return membership?.bookmarksAfter !== undefined && membership.group.isDueBookmark(membership.bookmarksAfter)
+  }
+
+  /**
+   * Subscribes the watch to future events. Returns its watcher group, or undefined if the watch has ended.
+   * `bookmarksAfter` is the revision that the client already has, or undefined if it wants no bookmarks.
+   */
+  join(selection: Selection, bookmarksAfter: number | undefined): WatcherGroup | undefined {
     if (this.isClosed) return undefined
-    const group = this.#broadcast.join(this.call.cacher, selection, this.serializer, this.#listener, bookmarks)
-    this.#membership = { group, bookmarks }
+    const group = this.#broadcast.join(this.call.cacher, selection, this.serializer, this.#listener, bookmarksAfter)
+    this.#membership = { group, bookmarksAfter }
     if (this.#diversion === undefined) this.#broadcast.watches.set(this.#listener, this.client.watchRequest)
     return group
   }
@@ -89,9 +97,9 @@ export class OpenWatch {
     this.#diversion = diversion
     this.#listener = diversion === undefined ? this.client.listener : { sink: diversion }
     if (this.#membership === undefined) return
-    const { group, bookmarks } = this.#membership
+    const { group, bookmarksAfter } = this.#membership
     if (group.isClosed) return diversion?.end()
-    group.add(this.#listener, bookmarks)
+    group.add(this.#listener, bookmarksAfter)
     this.#broadcast.leave(group, previousListener)
     if (diversion === undefined) this.#broadcast.watches.set(this.#listener, this.client.watchRequest)
   }

@@ -83,6 +83,7 @@ export function* readPage(registry: Registry, call: ResourceCall, serializer: Re
   const exact = match === 'Exact' || (match === '' && limit > 0 && version !== '' && version !== '0')
   if (exact) return yield* readPageAtRevision(listContext, parseRevision(version), prefix, false)
   yield* awaitRevision(registry, version, call.deadlineMs)
+  if (version === '') call.cacher.progressRevision = registry.cache.revision
   yield* prepareForSelection(listContext)
   return readPageFromCache(listContext, prefix, call.cacher.frozenAt ?? registry.cache.revision)
 }
@@ -96,8 +97,7 @@ export function checkReadable({ transformer }: Registry, prefix: string): void {
 function* readPageAtRevision(listContext: ListContext, revision: number, start: string, isContinuation: boolean): Flow<ListPage> {
   const { registry, call } = listContext
   const { cacher } = call
-  if (revision > registry.cache.revision) yield* awaitRevision(registry, String(revision), call.deadlineMs)
-  if (registry.cache.staleSinceMs !== undefined) return yield* readPageFromStore(listContext, revision, start, isContinuation)
+  yield* awaitRevision(registry, String(revision), call.deadlineMs)
   if (yield* hasExpired(registry, revision, start))
     throw historyError(listContext, 'compacted', revision, isContinuation ? start : undefined)
   // If the kind has not changed since, the cacher and its indexes serve the list. It may change during the preparation.

@@ -39,7 +39,8 @@ export class WatcherGroup {
   /** The IDs of the HTTP streams. The array is replaced rather than mutated, because a pending write may still refer to it. */
   ids: readonly number[] = []
   readonly sinks = new Set<Sink<Uint8Array>>()
-  readonly #bookmarked = new Set<WatchListener>()
+  /** The listeners that requested bookmarks, each with the revision at which its live events started. */
+  readonly #bookmarked = new Map<WatchListener, number>()
   /** True once all watches of the group have been ended. */
   isClosed = false
 
@@ -54,10 +55,10 @@ export class WatcherGroup {
     return this.ids.length + this.sinks.size
   }
 
-  add(listener: WatchListener, bookmarks: boolean): void {
+  add(listener: WatchListener, bookmarksAfter: number | undefined): void {
     if ('id' in listener) this.ids = [...this.ids, listener.id]
     else this.sinks.add(listener.sink)
-    if (bookmarks) this.#bookmarked.add(listener)
+    if (bookmarksAfter !== undefined) this.#bookmarked.set(listener, bookmarksAfter)
   }
 
   remove(listener: WatchListener): void {
@@ -66,11 +67,20 @@ export class WatcherGroup {
     this.#bookmarked.delete(listener)
   }
 
-  /** The members of the group that requested bookmarks. */
+  /**
+   * As upstream, a watch gets bookmarks only once the version of its kind is past the watch's start. Informers always get
+   * them, because the dashboard counts a silent one as closed.
+   */
+  isDueBookmark(startRevision: number): boolean {
+    return this.cacher.ownRevision > startRevision || this.serializer.accepted.light === true
+  }
+
+  /** The members of the group that are due a bookmark. */
   get bookmarked(): Pick<WatcherGroup, 'ids' | 'sinks'> {
     const ids: number[] = []
     const sinks = new Set<Sink<Uint8Array>>()
-    for (const listener of this.#bookmarked) {
+    for (const [listener, startRevision] of this.#bookmarked) {
+      if (!this.isDueBookmark(startRevision)) continue
       if ('id' in listener) ids.push(listener.id)
       else sinks.add(listener.sink)
     }
@@ -125,13 +135,19 @@ export class WatchBroadcaster {
     return [...this.watches].map(([listener, request]) => ('sink' in listener ? { ...request, stream: listener.sink.id } : request))
   }
 
-  join(cacher: Cacher, selection: Selection, serializer: ResponseSerializer, listener: WatchListener, bookmarks: boolean): WatcherGroup {
+  join(
+    cacher: Cacher,
+    selection: Selection,
+    serializer: ResponseSerializer,
+    listener: WatchListener,
+    bookmarksAfter: number | undefined
+  ): WatcherGroup {
     const key = `${serializer.key}\n${selection.key}`
     const groups = this.#groups.get(cacher) ?? new Map<string, WatcherGroup>()
     this.#groups.set(cacher, groups)
     const group = groups.get(key) ?? new WatcherGroup(key, cacher, selection, serializer)
     groups.set(key, group)
-    group.add(listener, bookmarks)
+    group.add(listener, bookmarksAfter)
     this.#index(cacher, indexKeyOf(group)).add(group)
     return group
   }

@@ -91,6 +91,7 @@ function* streamEvents(
   const { call, serializer } = openWatch
   try {
     if (needsCurrentState(options)) yield* awaitRevision(registry, options.version, call.deadlineMs)
+    if (options.version === '') call.cacher.progressRevision = registry.cache.revision
     // A watch with neither initial events nor a revision starts at the latest revision.
     const since = options.version === '' || options.version === '0' ? registry.cache.revision : parseRevision(options.version)
     const position = options.sendsInitialEvents ? yield* sendInitialEvents(registry, openWatch, selection, options) : since
@@ -102,7 +103,7 @@ function* streamEvents(
       yield* sleep('real', Math.min(remainingMs, endPollIntervalMs))
       if (audience.isClosed || openWatch.isClosed) return
     }
-    if (options.bookmarks) openWatch.tell(bookmarkEvent(serializer, registry.cache.revision))
+    if (openWatch.isDueBookmark) openWatch.tell(bookmarkEvent(serializer, registry.cache.revision))
   } catch (error) {
     const status = error instanceof StatusError ? error : errors.internalError(String(error))
     openWatch.tell(serializer.syntheticEvent('ERROR', status.status))
@@ -182,7 +183,7 @@ function* catchUpAndJoin(
     if (encoded !== undefined) registry.metrics.recordWatchEvents(call.resource, encoded.count)
     position = cache.revision
     if (encoded === undefined || (encoded.bytes.length <= chunkBytesMax && openWatch.tell(encoded.bytes)))
-      return openWatch.join(selection, options.bookmarks)
+      return openWatch.join(selection, options.bookmarks ? Math.max(from, call.cacher.lastRevision) : undefined)
     if (!(yield* openWatch.send(encoded.bytes))) return undefined
   }
 }

@@ -48,6 +48,8 @@ export class Cacher {
   lastRevision = 0
   /** Every event after this revision is in the history. */
   historyStartRevision = 0
+  /** The latest revision that a consistent read or a periodic progress notification has confirmed for this kind. */
+  progressRevision = 0
   /** The total size of the cached objects in memory. */
   bytes = 0
   /** The revision of the snapshot, if this cacher is a copy made by `asOf`. */
@@ -76,6 +78,11 @@ export class Cacher {
 
   get entries(): Iterable<CacheEntry> {
     return this.#entries.values()
+  }
+
+  /** The version that upstream's cache of this kind would have. Changes of other kinds do not advance it. */
+  get ownRevision(): number {
+    return Math.max(this.lastRevision, this.progressRevision)
   }
 
   get historyBytes(): number {
@@ -266,6 +273,11 @@ export class WatchCache {
   notifyListeners(changed: Iterable<Cacher>): void {
     if (this.#listeners.size === 0) return
     for (const cacher of [...changed]) for (const listener of this.#listeners.get(cacher.format.kind.storagePrefix) ?? []) listener(cacher)
+  }
+
+  /** Has the effect of etcd's progress notification on the caches of all kinds. */
+  notifyProgress(): void {
+    for (const cacher of this.cachers) cacher.progressRevision = this.revision
   }
 
   #claim(resources: readonly Resource[]): void {
