@@ -13,6 +13,7 @@ import type { ClockFollowers } from './clock-follower-coordinator.js'
 import type { RequestHistory } from './request-history.js'
 import type { ChangeableCluster } from './start-stop-machines.js'
 import { runningStoreMembers } from './store-members.js'
+import { backOffSkipsMax } from './wait-until-idle.js'
 
 export interface ResettableCluster extends ChangeableCluster {
   readonly clockOffsetMs: number
@@ -162,9 +163,12 @@ async function restoreBaseline(cluster: ResettableCluster, baseline: ResetBaseli
 
 /** Resolves when all components have received the changes and their resulting writes are stored, or after `idleTimeoutMs`. */
 async function waitUntilIdle({ runtime }: ResettableCluster): Promise<void> {
+  let backOffSkips = 0
   for (const untilMs = performance.now() + idleTimeoutMs; performance.now() < untilMs; await sleep(shortWaitMs)) {
-    const { isMoving, waits } = await confirmActivity(runtime.where)
-    if (!isMoving && waits.every(({ delayMs }) => delayMs > shortWaitMs)) return
+    const { isMoving, waits, isBackingOff } = await confirmActivity(runtime.where)
+    if (isMoving || waits.some(({ delayMs }) => delayMs <= shortWaitMs)) continue
+    if (!isBackingOff || backOffSkips++ === backOffSkipsMax) return
+    await runtime.skipBackOffs()
   }
 }
 

@@ -1,4 +1,4 @@
-// Waits until a cluster is idle, and skips the delays that pods are waiting for.
+// Waits until a cluster is idle, and skips the delays that pods are waiting for and the back-off of informers.
 //
 // Messages in flight, open requests and runnable threads are certain signs of work, and are always waited for. An
 // actor's short timer is probably a retry, and is waited for while objects still change. The timers of external
@@ -36,6 +36,7 @@ type Delay = NonNullable<Activity['delay']>
 interface ActivityCheck {
   readonly busy: readonly string[]
   readonly delay?: Delay | undefined
+  readonly isBackingOff?: boolean
 }
 
 const pollMs = 10
@@ -60,6 +61,8 @@ const delayMsMax = 300_000
 const skipBatchMs = 500
 /** The limit on consecutive skips that change nothing, as when a kubelet polls for a volume that is never attached. */
 const ineffectiveSkipsMax = 10
+/** An informer recovers after two waits, for its watch and for its list. One that fails for good must not keep the cluster busy. */
+export const backOffSkipsMax = 4
 const callTimeoutMs = 2_000
 const administrator = 'kubernetes-admin'
 /** Requests for these resources are not activity. Leases are written all the time, and Events only report other work. */
@@ -89,6 +92,7 @@ class Settler {
   #lastActivity = { atMs: 0, description: '' }
   #retriesSinceMs: number | undefined
   #ineffectiveSkips = 0
+  #backOffSkips = 0
   /** The last time that a check found the cluster idle, or that a call started. */
   #lastIdleMs = 0
 
@@ -117,12 +121,15 @@ class Settler {
       }
       this.#lastIdleMs = performance.now()
       sinceMs ??= this.#lastIdleMs
-      neededMs = delay === undefined ? quietMs : Math.min(quietMs, quietBeforeSkipMs)
+      neededMs = delay === undefined && check.isBackingOff !== true ? quietMs : Math.min(quietMs, quietBeforeSkipMs)
       // Add a millisecond, because a timer that fires slightly early would cost another check.
       const remainingMs = Math.max(0, Math.ceil(sinceMs + neededMs - performance.now())) + 1
       if (isInterrupted || quietForMs < neededMs) await this.#quietFor(Math.min(idlePollMsMax, remainingMs), untilMs)
-      else if (delay !== undefined) await this.#skip(delay)
+      else if (check.isBackingOff === true) {
+        if (!(await this.#skipBackOffs())) return { busy: ['no apiserver is ready'] }
+      } else if (delay !== undefined) await this.#skip(delay)
       else {
+        this.#backOffSkips = 0
         const revision = await this.#revision()
         return revision === undefined ? { busy: ['no apiserver is ready'] } : { revision }
       }
@@ -173,7 +180,7 @@ class Settler {
     const starting = this.#realNodes().find(node => Number(runtime.facts.of(`${node}/runc`)?.working) > 0)
     if (starting !== undefined) return this.#recordActivity(`${starting} pulls images, or starts or stops containers`)
     if (this.#isStartingMock()) return this.#recordActivity('a mock is starting')
-    const { isMoving, waits, delay } = await (isExact ? confirmActivity : sampleActivity)(runtime.where)
+    const { isMoving, waits, delay, isBackingOff } = await (isExact ? confirmActivity : sampleActivity)(runtime.where)
     if (isMoving) return { busy: ['messages are in flight between components'] }
     if (delay?.isSkippable === true && delay.inMs <= 0) {
       await runtime.skipDelays(0)
@@ -187,6 +194,7 @@ class Settler {
     const busy = served.map(({ user, verb, resource }) => `${user} asks to ${verb} ${resource}`)
     return {
       busy,
+      isBackingOff: isBackingOff && this.#backOffSkips < backOffSkipsMax,
       delay: delay !== undefined && delay.inMs <= delayMsMax && this.#ineffectiveSkips < ineffectiveSkipsMax ? delay : undefined
     }
   }
@@ -245,6 +253,16 @@ class Settler {
     }
     await this.#waitForPauseInTurns()
     this.#recordActivity('pods are starting or stopping')
+  }
+
+  /** Returns false if no API server is ready, because a retry would then fail. */
+  async #skipBackOffs(): Promise<boolean> {
+    if ((await this.#revision()) === undefined) return false
+    this.#backOffSkips++
+    await this.#cluster.runtime.skipBackOffs()
+    await this.#waitForPauseInTurns()
+    this.#recordActivity('informers are retrying')
+    return true
   }
 
   async #revision(): Promise<number | undefined> {

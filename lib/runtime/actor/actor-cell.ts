@@ -345,6 +345,7 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
         return this.#runTurn(undefined, () => this.actor.timers?.[wait.name]?.(this.#ctx, this.#state))
       case 'sleep':
       case 'delay':
+      case 'backOff':
         return this.resume(wait.run as FlowRun, undefined)
       case 'ask':
       case 'open':

@@ -260,6 +260,6 @@ export type FlowStep =
       readonly timeoutMs: number
       readonly window: number
     }
-  | { readonly step: 'sleep'; readonly clock: Clock; readonly delayMs: number; readonly isDelay?: true }
+  | { readonly step: 'sleep'; readonly clock: Clock; readonly delayMs: number; readonly kind?: 'delay' | 'backOff' }
   | { readonly step: 'next'; readonly stream: number; readonly timeoutMs: number }
   | { readonly step: 'credit'; readonly sink: Sink<any> }

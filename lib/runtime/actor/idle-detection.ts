@@ -23,6 +23,8 @@ export interface Activity {
   readonly waits: readonly BriefWait[]
   /** The pending delay that will end first, if there is one. */
   readonly delay: { readonly inMs: number; readonly isSkippable: boolean } | undefined
+  /** Whether a flow waits in `sleepBeforeRetry`. */
+  readonly isBackingOff: boolean
 }
 
 const briefWaitMsMax = 500
@@ -61,7 +63,8 @@ export class ActivityInspector {
       }
       for (const delay of cell.delays()) if (first === undefined || delay.inMs < first.inMs) first = delay
     }
-    return { isMoving: false, waits, delay: first && { inMs: first.inMs, isSkippable: first.skip !== undefined } }
+    const isBackingOff = actors.some(({ cell }) => cell.waits.on('cluster').some(({ kind }) => kind === 'backOff'))
+    return { isMoving: false, waits, delay: first && { inMs: first.inMs, isSkippable: first.skip !== undefined }, isBackingOff }
   }
 
   /** Whether an actor waits for something that takes real time: a save, a reply, or a short timer such as that of a retry. */
@@ -83,9 +86,18 @@ export class ActivityInspector {
 
   /** Skips all skippable delays that would end within `withinMs`. Call this only between turns. */
   skipDelays(withinMs: number): void {
+    this.#skip(cell => cell.delays().filter(({ inMs }) => inMs <= withinMs))
+  }
+
+  /** Ends every wait in `sleepBeforeRetry`. Call this only between turns. */
+  skipBackOffs(): void {
+    this.#skip(cell => cell.waits.delays('backOff'))
+  }
+
+  #skip(delaysOf: (cell: Cell) => readonly Delay[]): void {
     for (const entry of this.#unpausedActors()) {
       if (entry.isSuspended) continue
-      const skips = entry.cell.delays().flatMap(({ inMs, skip }) => (skip !== undefined && inMs <= withinMs ? [skip] : []))
+      const skips = delaysOf(entry.cell).flatMap(({ skip }) => skip ?? [])
       for (const skip of skips) this.#runTurn(entry, cell => cell.runHostTurn(skip))
     }
   }
@@ -116,7 +128,7 @@ export class ActivityInspector {
   }
 }
 
-export const busyActivity: Activity = { isMoving: true, waits: [], delay: undefined }
+export const busyActivity: Activity = { isMoving: true, waits: [], delay: undefined, isBackingOff: false }
 
 /**
  * Returns the length of a wait if it counts as brief, and otherwise undefined. Timers on the cluster clock never count,

@@ -82,6 +82,7 @@ export {
   propagateFailure,
   reject,
   sleep,
+  sleepBeforeRetry,
   waitForCredit
 } from './operations-generators-wait-for.js'
 export { definePort, rejectOnThrow } from './port.js'

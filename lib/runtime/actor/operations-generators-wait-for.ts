@@ -46,7 +46,12 @@ export function* sleep(clock: Clock, delayMs: number): Flow<void> {
 
 /** Sleeps on the cluster clock to simulate work, such as starting a container. It counts as a `Delay`, so a test can skip it. */
 export function* delay(delayMs: number): Flow<void> {
-  yield { step: 'sleep', clock: 'cluster', delayMs, isDelay: true }
+  yield { step: 'sleep', clock: 'cluster', delayMs, kind: 'delay' }
+}
+
+/** Sleeps on the cluster clock after a failure. A test can end the wait, and does so apart from the delays of simulated work. */
+export function* sleepBeforeRetry(delayMs: number): Flow<void> {
+  yield { step: 'sleep', clock: 'cluster', delayMs, kind: 'backOff' }
 }
 
 /** Waits until the consumer can accept more items. Returns false if the stream is closed. */

@@ -21,7 +21,7 @@ export interface FlowRun {
   isRunning: boolean
 }
 
-export type WaitKind = 'timer' | 'sleep' | 'delay' | 'ask' | 'open' | 'next' | 'credit' | 'serve'
+export type WaitKind = 'timer' | 'sleep' | 'delay' | 'backOff' | 'ask' | 'open' | 'next' | 'credit' | 'serve'
 
 export interface Wait extends HeapMember {
   readonly kind: WaitKind
@@ -97,8 +97,8 @@ export class Waits {
     return selectByClock(this.#due, clock).members
   }
 
-  /** Returns the skippable delays that flows are waiting in. */
-  delays(): Delay[] {
+  /** Returns the skippable waits of one kind that flows are in. */
+  delays(wanted: 'delay' | 'backOff' = 'delay'): Delay[] {
     const heap = this.#due.cluster
     const delayOf = (wait: Wait): Delay => ({
       inMs: wait.atMs - this.#clocks.clusterMs(),
@@ -107,7 +107,7 @@ export class Waits {
         heap.update(wait)
       }
     })
-    return heap.members.filter(({ kind }) => kind === 'delay').map(delayOf)
+    return heap.members.filter(({ kind }) => kind === wanted).map(delayOf)
   }
 
   /** Adds a wait that is due in `delayMs`. Pass Infinity to wait without a deadline. */

@@ -81,7 +81,7 @@ export class FlowRunner {
       case 'open':
         return void this.#outgoingRequests.send(run, step, step.window, [step.window, step.body])
       case 'sleep':
-        run.wait = this.#waits.arm(step.isDelay === true ? 'delay' : 'sleep', step.clock, step.delayMs, run)
+        run.wait = this.#waits.arm(step.kind ?? 'sleep', step.clock, step.delayMs, run)
         return undefined
       case 'next':
         return this.#incomingStreams.suspend(run, step.stream, step.timeoutMs)

@@ -67,6 +67,8 @@ export interface ThreadControl {
   activity(): Promise<Activity>
   /** Skips the skippable delays that would end within this time. */
   skipDelays(withinMs: number): Promise<void>
+  /** Ends the waits before retries. */
+  skipBackOffs(): Promise<void>
 }
 
 export interface ThreadReport {

@@ -296,6 +296,11 @@ export class Runtime implements ThreadDirectory {
     return this.#callAllThreads(handle => handle.remote.skipDelays(withinMs))
   }
 
+  /** Ends the actors' waits before retries. */
+  skipBackOffs(): Promise<void> {
+    return this.#callAllThreads(handle => handle.remote.skipBackOffs())
+  }
+
   readonly threadOf = (actor: string): string | undefined => this.where.threadOf(actor)
 
   /** Lists the actors of each thread. The actors of a paused or hung thread are listed without metrics. */

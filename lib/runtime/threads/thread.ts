@@ -294,6 +294,11 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
     return this.clockMoved()
   }
 
+  skipBackOffs(): Promise<void> {
+    this.#runBatch(() => this.dispatcher.activities.skipBackOffs())
+    return this.clockMoved()
+  }
+
   async clockMoved(): Promise<void> {
     const backMs = this.clock.catchUp()
     if (backMs > 0) this.dispatcher.clocks.setBack(backMs)

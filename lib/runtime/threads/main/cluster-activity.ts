@@ -38,5 +38,6 @@ export async function sampleActivity(registry: ThreadRegistry): Promise<Activity
   await Promise.all(unpaused.map(handle => handle.unlessPaused(async thread => all.push(await thread.activity()))))
   if (all.some(({ isMoving }) => isMoving)) return busyActivity
   const [delay] = all.flatMap(activity => activity.delay ?? []).sort((a, b) => a.inMs - b.inMs)
-  return { isMoving: false, waits: all.flatMap(({ waits }) => waits), delay }
+  const isBackingOff = all.some(activity => activity.isBackingOff)
+  return { isMoving: false, waits: all.flatMap(({ waits }) => waits), delay, isBackingOff }
 }
