@@ -5,6 +5,7 @@
 
 import { type SocketAddress, type SocketDataHandler, socketsPort } from '../lib/io/sockets/index.js'
 import { ApiClient, type ApiRef, EventRecorder } from '../lib/kubernetes/client/index.js'
+import { type GateConfig, gatesOf } from '../lib/kubernetes/feature-gates/index.js'
 import {
   explainRules,
   formatPortMove,
@@ -42,6 +43,7 @@ export interface KubeProxyArgs extends ProxyNodeView {
   readonly mode?: ProxyMode
   /** This is set if pods are real. Their connections then follow rules that this actor writes to the kernel. */
   readonly podRange?: string
+  readonly gates?: GateConfig
 }
 
 interface KubeProxyState {
@@ -61,7 +63,8 @@ export const kubeProxy: Actor<KubeProxyProtocol, KubeProxyArgs, KubeProxyState, 
   ports: [socketsPort],
   init(ctx, args) {
     const { node, address, podRange, mode = 'iptables' } = args
-    const client = new ApiClient(ctx, { apiservers: args.apiservers, fieldManager: 'kube-proxy' })
+    const startsFromCache = !gatesOf(args.gates).has('WatchListClient')
+    const client = new ApiClient(ctx, { apiservers: args.apiservers, fieldManager: 'kube-proxy', startsFromCache })
     const services = new ServiceTracker(ctx, client, args)
     // A write to the kernel takes time by itself.
     const sync: RuleSync = new RuleSync(ctx, podRange === undefined ? syncDurationMs : 0, keys => {

@@ -55,7 +55,7 @@ export const prober: Actor<ProberProtocol, ProberArgs, ProberState> = {
   name: 'prober',
   ports: [socketsPort, clientSocketsPort],
   init(ctx, args) {
-    const client = new ApiClient(ctx, { apiservers: args.apiservers, fieldManager: 'kabuki-probe' })
+    const client = new ApiClient(ctx, { apiservers: args.apiservers, fieldManager: 'kabuki-probe', skipsBackOff: true })
     const informers = {
       services: new Informer<Service>(ctx, client, { resource: resources.services }),
       slices: new Informer<EndpointSlice>(ctx, client, { resource: resources.endpointSlices, indexers: { service: serviceOf } }),

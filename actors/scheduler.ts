@@ -55,7 +55,8 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
   init(ctx, args) {
     const settings = parseSettings(args)
     const { profiles, backOff } = settings
-    const client = new ApiClient(ctx, { apiservers: args.apiservers, fieldManager: 'kube-scheduler' })
+    const startsFromCache = !gatesOf(args.gates).has('WatchListClient')
+    const client = new ApiClient(ctx, { apiservers: args.apiservers, fieldManager: 'kube-scheduler', startsFromCache })
     const hasExtenders = (pod: PodInfo): boolean => extenders.some(extender => extender.isInterested(pod))
     const core = new Scheduler({ random: ctx.random, profiles, backOff, hasExtenders, gates: gatesOf(args.gates) })
     const extenders = createExtenders({ ctx, client, core, seenRevisions: () => informers.seen }, args.plugins ?? [], settings.extenders)

@@ -375,6 +375,7 @@ function kubeProxyArgs(config: ClusterConfig, environment: ClusterEnvironment, i
     fabric: refTo('root/fabric'),
     address: ownAddress,
     mode: config.proxyMode,
+    gates: withGateDefaults(config),
     ...(environment.routed?.pods !== undefined && { podRange: environment.routed.pods })
   }
 }

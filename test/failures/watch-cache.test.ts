@@ -1,5 +1,6 @@
 // Tests which lists the watch cache serves without the store, and when it sends bookmarks.
 
+import '../slow.js'
 import t from 'tap'
 import { ask } from '../../lib/runtime/actor/index.js'
 import { Cluster, inDefault } from './simulated-cluster.js'

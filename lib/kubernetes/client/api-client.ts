@@ -27,7 +27,18 @@ import type { WriteTracker } from './unobserved-write-tracker.js'
 /** The subset of the actor context that the client library needs. */
 export type ClientContext = Pick<Context<unknown, string>, 'nowMs' | 'clusterMs' | 'random' | 'run' | 'tell' | 'log' | 'self'>
 
-export interface ApiClientOptions {
+/** These options apply to all informers that use a client. */
+export interface SharedInformerOptions {
+  /**
+   * Makes the first list accept any state of the API server's cache, as client-go's does without streaming lists. That
+   * state can be older than what an earlier incarnation saw.
+   */
+  readonly startsFromCache?: boolean
+  /** Retries within a second or two. It is for tools that observe the cluster, and are not part of it. */
+  readonly skipsBackOff?: boolean
+}
+
+export interface ApiClientOptions extends SharedInformerOptions {
   readonly apiservers: readonly ApiRef[] // The list must not be empty. The first server is tried first.
   readonly fieldManager?: string // The manager that owns the written fields. The server has a default.
   readonly timeoutMs?: number // Covers the whole call, including retries.
@@ -59,6 +70,7 @@ export interface ListOptions extends CallOptions {
   readonly labelSelector?: string | undefined
   readonly fieldSelector?: string | undefined
   readonly resourceVersion?: string | undefined
+  readonly resourceVersionMatch?: 'NotOlderThan' | undefined
   readonly limit?: number | undefined
   /** Requests only the metadata of the objects. */
   readonly heads?: MetadataOnlyMode | undefined
@@ -123,6 +135,14 @@ export class ApiClient {
   get apiserver(): ApiRef {
     const { apiservers } = this.#options
     return apiservers[this.#serverIndex % apiservers.length] as ApiRef
+  }
+
+  get apiserverCount(): number {
+    return this.#options.apiservers.length
+  }
+
+  get informerOptions(): SharedInformerOptions {
+    return this.#options
   }
 
   /** Reports that an API server does not respond, so that the next request goes to another one. */

@@ -5,23 +5,26 @@
 // Intermediate states may be skipped, because a relist returns only the newest, but the final state never is. A
 // deletion that the watch missed is reported with the last known state and `finalStateKnown: false`.
 //
-// The informer lists the collection and watches from the list's revision. If the stream fails, it resumes from the last
-// revision that it saw. It relists only:
-// - after `410 Expired`;
-// - after an event that the server could not send, for example because it could not convert the object;
+// The informer lists the collection and watches from the list's revision. If the stream ends, the server cannot be
+// reached or it responds with 429, the informer resumes from the last revision that it saw. It relists:
+// - after any other error, such as `410 Expired` or an object that the server could not convert;
+// - after a watch that is reset, or that ends at once without an event;
 // - after a delta that does not match the cached state, which means that an event is missing.
+//
+// A relist accepts any state that is not older than the last revision seen. If the server cannot serve that, the
+// informer asks for the latest state. `informer-retries.ts` decides how long it waits between attempts.
 //
 // There is no bound on staleness: a disconnected informer keeps serving its cached objects.
 
 import type { Flow, FlowHandle, Source, StreamBatch } from '../../runtime/actor/index.js'
-import { type ApiObject, apiVersionOf, hasOwnerOrDeletionState, objectKey } from '../object/index.js'
-import type { ApiClient, ClientContext } from './api-client.js'
+import { type ApiList, type ApiObject, apiVersionOf, hasOwnerOrDeletionState, objectKey } from '../object/index.js'
+import type { ApiClient, ClientContext, ListOptions } from './api-client.js'
 import type { ApiRef, MetadataOnlyMode } from './api-protocol.js'
-import { BackOff } from './back-off.js'
 import { type Indexer, type Lister, ObjectStore } from './informer-cache.js'
+import { InformerRetries, isCausedByOutage } from './informer-retries.js'
 import { pageSize } from './pager.js'
 import type { Resource } from './resource.js'
-import { type ApiError, isExpired, statusError } from './result.js'
+import { type ApiError, type ApiResult, isExpired, isTooLargeRevision, statusError } from './result.js'
 import { ObjectDeduplicator } from './structural-sharing.js'
 import { decodeInformerEvents, decodeMetadataEvents, type InformerEvent, withoutManagedFields } from './watch-decoder.js'
 
@@ -56,11 +59,6 @@ export interface InformerOptions<T extends ApiObject> {
    * there is no resync.
    */
   readonly resyncMs?: number
-  /**
-   * Makes the first list accept any state of the API server's cache, as client-go's does without streaming lists. That
-   * state can be older than what an earlier incarnation saw.
-   */
-  readonly startsFromCache?: boolean
 }
 
 /** Describes why an informer cannot list or watch its collection. */
@@ -70,8 +68,14 @@ export interface InformerFailure {
   readonly count: number // The number of consecutive failed attempts.
 }
 
-/** client-go waits 0.8 to 30 s, but here a restarted API server is back within tenths of a second. */
-const retryLimits = { baseMs: 10, maxMs: 1_000 }
+/** How a watch ended. After `resume` the next one starts at once, and after `retry` it starts after a wait. */
+interface WatchEnd {
+  readonly next: 'resume' | 'retry' | 'relist' | 'fillGap'
+  readonly error?: ApiError
+}
+
+/** As in client-go, a watch without events has failed if it ends sooner than this. */
+const watchMsMin = 1_000
 const listTimeoutMs = 60_000
 /** As in client-go, a watch lasts 5 to 10 minutes, so that watches are periodically rebalanced across API servers. */
 const watchSecondsMin = 300
@@ -82,6 +86,12 @@ const metadataModeOf = ({
   gcRelevantOnly = false
 }: Pick<InformerOptions<ApiObject>, 'metadataOnly' | 'gcRelevantOnly'>): MetadataOnlyMode =>
   metadataOnly && gcRelevantOnly ? 'tied' : metadataOnly
+
+/** As in client-go, only a failed connection or a 429 leaves the informer's revision in use. */
+const endAfter = (error: ApiError): WatchEnd => ({
+  next: error.code === 429 || (error.code === 0 && !isExpired(error)) ? 'retry' : 'relist',
+  error
+})
 
 export class Informer<T extends ApiObject> {
   readonly resource: Resource<T>
@@ -94,9 +104,11 @@ export class Informer<T extends ApiObject> {
   #flows: FlowHandle[] = []
   #revision = '' // The revision of the last list, event or bookmark.
   #listed = false
+  #needsList = true
+  #isRevisionUnavailable = false // Whether the server could not list at `#revision`.
   #failure: InformerFailure | undefined
-  /** The numbers of lists and watches that this informer has started. */
-  readonly counters = { lists: 0, watches: 0 }
+  /** The numbers of lists and watches that this informer has started. A consistent list is one of the latest state. */
+  readonly counters = { lists: 0, consistentLists: 0, watches: 0 }
 
   constructor(ctx: ClientContext, client: ApiClient, options: InformerOptions<T>) {
     this.resource = options.resource
@@ -157,16 +169,21 @@ export class Informer<T extends ApiObject> {
   }
 
   *#listAndWatch(): Flow<void> {
-    const backOff = new BackOff(retryLimits, this.#ctx.random)
+    const retries = new InformerRetries(this.#ctx, this.#client)
     for (;;) {
-      if (this.#revision === '' && !(yield* this.#list())) {
-        yield { step: 'sleep', clock: 'real', delayMs: backOff.nextMs() }
+      const listError = this.#needsList ? yield* this.#list() : undefined
+      if (listError !== undefined) {
+        // When a whole cluster starts, the components are up before the API server, and must not lose time on that.
+        yield* !this.#listed && isCausedByOutage(listError) ? retries.waitBriefly() : retries.wait(listError)
         continue
       }
-      const end = yield* this.#watch()
-      if (end === 'progress') backOff.reset()
-      if (end === 'expired') this.#revision = ''
-      if (end !== 'progress') yield { step: 'sleep', clock: 'real', delayMs: backOff.nextMs() }
+      const { apiserver } = this.#client
+      const { next, error } = yield* this.#watch()
+      this.#needsList = next === 'relist' || next === 'fillGap'
+      if (next === 'resume') retries.recordProgress()
+      else if (next === 'retry') yield* retries.waitToWatch(error, this.#client.apiserver !== apiserver)
+      else if (next === 'relist') yield* retries.wait(error)
+      else yield* retries.waitBriefly()
     }
   }
 
@@ -176,37 +193,56 @@ export class Informer<T extends ApiObject> {
 
   // Listing -----------------------------------------------------------------------------------------
 
-  // A later list is at the latest revision, because a server's cache could be older than what this informer has already seen.
-  *#list(): Flow<boolean> {
+  /** Returns the error if the list failed. */
+  *#list(): Flow<ApiError | undefined> {
+    const startedMs = this.#ctx.nowMs
+    const version = this.#listVersion()
+    let error = yield* this.#listAt(version)
+    if (error !== undefined && version !== undefined && (isExpired(error) || isTooLargeRevision(error))) {
+      this.#isRevisionUnavailable = true
+      error = yield* this.#listAt(undefined)
+    }
+    if (error === undefined) return undefined
+    const { reason, message } = error
+    if (message !== this.#failure?.error.message) this.#ctx.log('list failed', { resource: this.resource.plural, reason, message })
+    this.#recordFailure(error, startedMs)
+    return error
+  }
+
+  /** Returns the oldest version that the next list accepts, or undefined if it needs the latest state. */
+  #listVersion(): string | undefined {
+    if (this.#isRevisionUnavailable) return undefined
+    if (this.#revision !== '') return this.#revision
+    return this.#client.informerOptions.startsFromCache === true ? '0' : undefined
+  }
+
+  *#listAt(version: string | undefined): Flow<ApiError | undefined> {
     const { resource, namespace, labelSelector, fieldSelector } = this.#options
     const heads = metadataModeOf(this.#options)
     const items: T[] = []
     const deduplicator = new ObjectDeduplicator()
     let continueToken: string | undefined
     let limit: number | undefined = pageSize
-    const resourceVersion = this.#options.startsFromCache === true && !this.#listed ? '0' : undefined
-    const startedMs = this.#ctx.nowMs
     this.counters.lists++
+    if (version === undefined) this.counters.consistentLists++
     for (;;) {
-      const selection = {
+      const resourceVersion = continueToken === undefined ? version : undefined
+      const selection: ListOptions = {
         namespace,
         labelSelector,
         fieldSelector,
         resourceVersion,
+        // Together with a limit, a version would otherwise ask for exactly that state.
+        resourceVersionMatch: resourceVersion === undefined || resourceVersion === '0' ? undefined : 'NotOlderThan',
         limit,
         continue: continueToken,
         timeoutMs: listTimeoutMs,
         heads,
         light: true
       }
-      const result = yield* this.#client.list(resource, selection)
+      const result: ApiResult<ApiList<T>> = yield* this.#client.list(resource, selection)
       if (!result.ok) {
-        if (limit === undefined || !isExpired(result.error)) {
-          const { reason, message } = result.error
-          if (message !== this.#failure?.error.message) this.#ctx.log('list failed', { resource: resource.plural, reason, message })
-          this.#recordFailure(result.error, startedMs)
-          return false
-        }
+        if (continueToken === undefined || !isExpired(result.error)) return result.error
         // The revision of the paginated list has been compacted. Start over without pagination.
         items.length = 0
         continueToken = undefined
@@ -216,8 +252,10 @@ export class Informer<T extends ApiObject> {
       for (const item of result.value.items) items.push(deduplicator.deduplicate(this.#toCachedForm(withoutManagedFields(item))))
       continueToken = result.value.metadata.continue
       if (continueToken === undefined || continueToken === '') {
+        this.#needsList = false
+        this.#isRevisionUnavailable = false
         this.#replace(items, result.value.metadata.resourceVersion ?? '')
-        return true
+        return undefined
       }
     }
   }
@@ -237,7 +275,7 @@ export class Informer<T extends ApiObject> {
 
   // Watching ----------------------------------------------------------------------------------------
 
-  *#watch(): Flow<'progress' | 'failed' | 'expired'> {
+  *#watch(): Flow<WatchEnd> {
     const { resource, namespace, labelSelector, fieldSelector } = this.#options
     const heads = metadataModeOf(this.#options)
     this.counters.watches++
@@ -251,10 +289,11 @@ export class Informer<T extends ApiObject> {
       allowWatchBookmarks: true,
       timeoutSeconds: Math.floor(watchSecondsMin * (1 + this.#ctx.random()))
     })
-    if (!opened.ok && isExpired(opened.error)) return 'expired'
     if (!opened.ok) {
-      this.#recordFailure(opened.error, this.#ctx.nowMs)
-      return 'failed'
+      const { error } = opened
+      if (!isExpired(error)) this.#recordFailure(error, this.#ctx.nowMs)
+      // As in client-go, an attempt that has timed out is repeated without a further wait.
+      return error.reason === 'timeout' ? { next: 'resume' } : endAfter(error)
     }
     this.#failure = undefined
     const { source, apiserver } = opened.value
@@ -265,47 +304,49 @@ export class Informer<T extends ApiObject> {
     }
   }
 
-  *#consume(source: Source<Uint8Array>, apiserver: ApiRef): Flow<'progress' | 'failed' | 'expired'> {
-    let progress = false
+  *#consume(source: Source<Uint8Array>, apiserver: ApiRef): Flow<WatchEnd> {
+    const startedMs = this.#ctx.nowMs
+    let hasEvents = false
+    const hasWorked = (): boolean => hasEvents || this.#ctx.nowMs - startedMs >= watchMsMin
     for (;;) {
       const batch: StreamBatch<Uint8Array> = yield* source.next(idleMs)
       switch (batch.kind) {
         case 'items':
-          progress = true
+          hasEvents = true
           this.#client.recordContact(apiserver)
           for (const item of batch.items) {
-            const error = this.#handleEvents(item)
-            if (error !== undefined) return error
+            const end = this.#handleEvents(item)
+            if (end !== undefined) return end
           }
           break
         case 'idle':
-          if (!(yield* this.#client.isAlive(apiserver, idleMs))) return 'failed'
-          progress = true
+          if (!(yield* this.#client.isAlive(apiserver, idleMs))) return { next: 'resume' }
           break
         case 'end':
-          return progress ? 'progress' : 'failed'
+          return { next: hasWorked() ? 'resume' : 'relist' }
         case 'failed':
-          if (isExpired({ ...statusError(0, undefined), reason: batch.error.code })) return 'expired'
+          if (batch.error.code === 'reset' || isExpired({ ...statusError(0, undefined), reason: batch.error.code }))
+            return { next: 'relist' }
           if (['down', 'unreachable', 'timeout'].includes(batch.error.code)) this.#client.reportFailure(apiserver)
-          return progress ? 'progress' : 'failed'
+          return { next: hasWorked() ? 'resume' : 'retry' }
       }
     }
   }
 
-  #handleEvents(item: Uint8Array): 'failed' | 'expired' | undefined {
+  #handleEvents(item: Uint8Array): WatchEnd | undefined {
     const read = this.#options.metadataOnly === true ? decodeMetadataEvents : decodeInformerEvents
     for (const event of read<T>(item)) {
       const { type, object } = event
       if (type === 'ERROR') {
         const error = statusError((object as { code?: number }).code ?? 500, object)
-        if (isExpired(error)) return 'expired'
-        this.#ctx.log('watch failed', { resource: this.resource.plural, reason: error.reason, message: error.message })
-        return error.code === 500 ? 'expired' : 'failed'
+        if (!isExpired(error))
+          this.#ctx.log('watch failed', { resource: this.resource.plural, reason: error.reason, message: error.message })
+        return endAfter(error)
       }
       const revision = object.metadata.resourceVersion
       if (type !== 'BOOKMARK' && !this.#apply(event)) {
         this.#ctx.log('watch has a gap', { resource: this.resource.plural, key: event.key, since: event.since })
-        return 'expired'
+        return { next: 'fillGap' }
       }
       if (revision !== undefined) this.#revision = revision
     }

@@ -61,6 +61,10 @@ export const isAlreadyExists = (result: ApiResult<unknown>): boolean => !result.
 export const isNamespaceTerminating = ({ status }: ApiError): boolean =>
   status.details?.causes?.some(({ reason }) => reason === 'NamespaceTerminating') === true
 
+/** Returns whether the server has not reached the requested revision. */
+export const isTooLargeRevision = ({ status }: ApiError): boolean =>
+  status.details?.causes?.some(({ reason }) => reason === 'ResourceVersionTooLarge') === true
+
 /**
  * Returns whether the requested revision is no longer available, so that the client must relist. Servers report this
  * with several different reasons.

@@ -23,7 +23,7 @@ interface UnobservedWrite {
   readonly write: TrackedWrite
   readonly sequence: number
   readonly expiresAtMs: number
-  /** The number of lists that the informer had started by the time of the write. Any later list reflects the write. */
+  /** The number of consistent lists that the informer had started by the time of the write. Any later one reflects it. */
   readonly listCount: number
 }
 
@@ -42,7 +42,7 @@ export class WriteTracker {
     if (!informer.isUnfiltered) return
     this.#unobserved.set(informer, [])
     const listed = (): void => {
-      const stillPending = this.#unobserved.get(informer)?.filter(({ listCount }) => listCount >= informer.counters.lists)
+      const stillPending = this.#unobserved.get(informer)?.filter(({ listCount }) => listCount >= informer.counters.consistentLists)
       this.#unobserved.set(informer, stillPending ?? [])
     }
     informer.addHandler({ listed })
@@ -55,7 +55,7 @@ export class WriteTracker {
         write,
         sequence: ++this.#lastSequence,
         expiresAtMs: this.#clock.nowMs + observeTimeoutMs,
-        listCount: counters.lists
+        listCount: counters.consistentLists
       })
     }
   }

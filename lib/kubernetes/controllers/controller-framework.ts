@@ -162,6 +162,7 @@ export class ControllerScope {
     this.gates = gatesOf(options.gates)
     this.joins = new ParallelFlows(ctx, reply)
     this.#writes = new WriteTracker(ctx)
+    // The controller manager turns WatchListClient on in every release, so its first lists are of the latest state.
     this.client = new ApiClient(ctx, { apiservers, fieldManager, writes: this.#writes })
     this.kinds = new RestMapper(this.client)
   }

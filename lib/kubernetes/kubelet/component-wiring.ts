@@ -74,7 +74,8 @@ export function assembleKubelet(
 ): KubeletComponents {
   const { node, tls } = options
   const facts = resolveNodeConfig(options, { version: versionOf(gatesOf(options.gates)), ...(tls !== undefined && { port: kubeletPort }) })
-  const client = new ApiClient(ctx, { apiservers: options.apiservers, fieldManager: 'kubelet' })
+  const startsFromCache = !gatesOf(options.gates).has('WatchListClient')
+  const client = new ApiClient(ctx, { apiservers: options.apiservers, fieldManager: 'kubelet', startsFromCache })
 
   // The components depend on each other, so these callbacks refer to components that are created further down.
   const statusChanged = (): void => agent.requestStatusUpdate()
@@ -106,7 +107,7 @@ export function assembleKubelet(
     { ctx, http: ctx.port(httpPort), workers, runtimes, facts, usage: measureUsage, csiDrivers: plugins?.csiDrivers },
     new KubeletAuth(ctx, client, node)
   )
-  const syncLoop = new SyncLoop({ ctx, client, node, gates: gatesOf(options.gates), workers, runtimes, runtimeMonitor, evictor, plugins })
+  const syncLoop = new SyncLoop({ ctx, client, node, workers, runtimes, runtimeMonitor, evictor, plugins })
   const agent = new NodeAgent(ctx, client, recorder, {
     facts,
     pressure,

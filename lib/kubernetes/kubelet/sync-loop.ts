@@ -3,7 +3,6 @@
 
 import { type Context, type Flow, sleep } from '../../runtime/actor/index.js'
 import { type ApiClient, Informer, resources } from '../client/index.js'
-import type { Gates } from '../feature-gates/index.js'
 import type { Pod } from '../kinds/index.js'
 import type { Evictor } from './eviction/evictor.js'
 import type { NodeRuntimes } from './node/runtime-selection.js'
@@ -15,7 +14,6 @@ interface SyncLoopDependencies {
   readonly ctx: Context<unknown>
   readonly client: ApiClient
   readonly node: string
-  readonly gates: Gates
   readonly workers: PodWorkers
   readonly runtimes: NodeRuntimes
   readonly runtimeMonitor: RuntimeMonitor
@@ -61,12 +59,8 @@ export class SyncLoop {
   }
 
   #watchPods(): void {
-    const { ctx, client, node, gates, workers, runtimes, plugins } = this.#dependencies
-    const informer = new Informer<Pod>(ctx, client, {
-      resource: resources.pods,
-      fieldSelector: `spec.nodeName=${node}`,
-      startsFromCache: !gates.has('WatchListClient')
-    })
+    const { ctx, client, node, workers, runtimes, plugins } = this.#dependencies
+    const informer = new Informer<Pod>(ctx, client, { resource: resources.pods, fieldSelector: `spec.nodeName=${node}` })
     const initialPods: Pod[] = []
     informer.addHandler({
       add: (pod, isInitial) => (isInitial ? void initialPods.push(pod) : workers.add(pod)),

@@ -151,7 +151,9 @@ function startInformer(
 ): { informer: Informer<ConfigMap> | undefined } {
   const holder: { informer: Informer<ConfigMap> | undefined } = { informer: undefined }
   world.client.perform(ctx => {
-    const informer = new Informer<ConfigMap>(ctx, new ApiClient(ctx, { apiservers }), { resource: resources.configMaps })
+    // Without a back-off, the informer meets many more failures.
+    const client = new ApiClient(ctx, { apiservers, skipsBackOff: true })
+    const informer = new Informer<ConfigMap>(ctx, client, { resource: resources.configMaps })
     const record = (type: ObservedEvent['type'], { metadata }: ConfigMap, isFinalStateKnown = true): void =>
       void observed.push({ type, name: metadata.name ?? '', revision: Number(metadata.resourceVersion), known: isFinalStateKnown })
     informer.addHandler({

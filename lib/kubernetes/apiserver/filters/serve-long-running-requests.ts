@@ -126,7 +126,7 @@ function messageChannel({ incoming }: Exchange, { from, open }: WatchOrigin, rel
   }
   const watchRequest = { from, text: `GET ${incoming.url}`, isTied: incoming.heads === 'tied' }
   const close: WatchChannel['close'] = how =>
-    listener.sink.end(how === 'end' ? undefined : failIndefinitely('down', 'the stream was reset'))
+    listener.sink.end(how === 'end' ? undefined : failIndefinitely('reset', 'the stream was reset'))
   return {
     watchRequest,
     listener,

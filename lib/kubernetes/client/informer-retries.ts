@@ -1,0 +1,72 @@
+// Decides how long an informer waits after a failure, as client-go's reflector does.
+//
+// The wait doubles from 0.8 s to 30 s, and is extended by up to 100%. It starts over only after two minutes without a
+// failure, so a success in between does not shorten it. `settled()` and `clock advance` pass it.
+
+import { type Flow, sleep, sleepBeforeRetry } from '../../runtime/actor/index.js'
+import type { ApiClient, ClientContext } from './api-client.js'
+import { BackOff } from './back-off.js'
+import type { ApiError } from './result.js'
+
+const limits = { baseMs: 800, maxMs: 30_000 }
+const resetAfterMs = 120_000
+/**
+ * The limit for failures that an outage causes, where client-go also goes up to 30 s. Recovery takes two waits, for the
+ * watch and for the list, and both must fit into the 30 s for which a test waits by default.
+ */
+const outageBackOffMsMax = 5_000
+/** The status codes that a server does not send merely because something is down or restarting. */
+const lastingCodes: readonly number[] = [400, 401, 403, 500]
+const retryAfterAttemptsMax = 10 // How many times in a row a Retry-After is obeyed, as in client-go.
+const quickLimits = { baseMs: 10, maxMs: 1_000 }
+
+export const isCausedByOutage = (error: ApiError | undefined): boolean => error === undefined || !lastingCodes.includes(error.code)
+
+export class InformerRetries {
+  readonly #ctx: ClientContext
+  readonly #client: ApiClient
+  readonly #backOff: BackOff
+  readonly #quickBackOff: BackOff
+  #lastBackOffMs = Number.NEGATIVE_INFINITY
+  #failedServers = 0
+  #retryAfterAttempts = 0
+
+  constructor(ctx: ClientContext, client: ApiClient) {
+    this.#ctx = ctx
+    this.#client = client
+    this.#backOff = new BackOff(limits, ctx.random)
+    this.#quickBackOff = new BackOff(quickLimits, ctx.random)
+  }
+
+  /** Call this after a watch that worked. */
+  recordProgress(): void {
+    this.#quickBackOff.reset()
+    this.#failedServers = 0
+    this.#retryAfterAttempts = 0
+  }
+
+  /** Waits only briefly. It is for failures that have no counterpart upstream. */
+  *waitBriefly(): Flow<void> {
+    yield* sleep('real', this.#quickBackOff.nextMs())
+  }
+
+  *wait(error: ApiError | undefined): Flow<void> {
+    if (this.#client.informerOptions.skipsBackOff === true) return yield* this.waitBriefly()
+    const { clusterMs } = this.#ctx
+    if (clusterMs - this.#lastBackOffMs > resetAfterMs) this.#backOff.reset()
+    this.#lastBackOffMs = clusterMs
+    yield* sleepBeforeRetry(this.#backOff.nextMs(isCausedByOutage(error) ? outageBackOffMsMax : limits.maxMs))
+  }
+
+  /** Waits before a watch is opened again. `hasChangedServer` is true if the client has moved on from the server that failed. */
+  *waitToWatch(error: ApiError | undefined, hasChangedServer: boolean): Flow<void> {
+    // A load balancer would have chosen a working server, so the wait begins only when all have failed.
+    if (hasChangedServer && ++this.#failedServers < this.#client.apiserverCount) return
+    this.#failedServers = 0
+    const retryAfterMs = (error?.status.details?.retryAfterSeconds ?? 0) * 1000
+    if (retryAfterMs > 0 && this.#retryAfterAttempts++ < retryAfterAttemptsMax)
+      return yield* sleepBeforeRetry(Math.min(retryAfterMs, 2 * outageBackOffMsMax))
+    this.#retryAfterAttempts = 0
+    yield* this.wait(error)
+  }
+}
