@@ -4,7 +4,7 @@ import '../slow.js'
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
 
-const cluster = await startCluster({ runtime: 'simulated', threads: 'one', nodes: 1, stores: 1 })
+const cluster = await startCluster({ threads: 'one', nodes: 1, stores: 1 })
 t.teardown(() => cluster.stop())
 
 const { client } = cluster

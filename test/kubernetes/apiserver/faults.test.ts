@@ -390,7 +390,7 @@ test('the `expire` fault sends 410 only to watches that start before the given r
 
 for (const [how, ended, codes, resetCode] of [
   ['end', 'end', [], 0],
-  ['reset', 'failed: down', [], 2],
+  ['reset', 'failed: reset', [], 2],
   ['expire', 'end', [410], 0]
 ] as const)
   test(`--watch ${how} affects both open and new watches`, async t => {
