@@ -40,7 +40,8 @@ t.test('all three propagation policies work while another kind is unreadable', a
       cluster.createDeployment(cluster.deployment('web', { replicas: 0 }))
       cluster.until('rolled out', () => cluster.isRolledOut('web'))
       cluster.call(client => client.delete(resources.deployments, objectRef('web'), { propagationPolicy }))
-      wait(2000)
+      // The first deletion waits until the informer's list has been rejected three times, with a back-off in between.
+      wait(propagationPolicy === 'Foreground' ? 5000 : 1000)
       const counts = [cluster.all(resources.deployments).length, cluster.all(resources.replicaSets).length]
       t.strictSame(counts, [0, remaining], `${failure.what}: ${propagationPolicy}`)
     }
