@@ -110,9 +110,10 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, ApiserverState, Ser
       return (yield* server.bootstrapForNodes({ nameServer, hasNodes })) ? {} : reject('unavailable', 'it is starting')
     },
     leave: (_ctx, { server }) => server.releaseLease(),
-    sigterm(ctx, { server: { components }, startup }) {
+    sigterm(ctx, { server, startup }) {
+      const { shutdown } = server.components
       startup.cancel()
-      if (!components.shutdown.hasBegun) ctx.run(components.shutdown.run())
+      if (!shutdown.hasBegun) ctx.run(shutdown.run(() => server.dropWatches()))
     },
     withdraw: (_ctx, { server }) => server.withdraw(),
     watches: (_ctx, { server }) => ({ revision: server.components.storage.cache.revision, watches: server.broadcast.watchRequests() }),

@@ -12,7 +12,7 @@ const storeLeader = (cluster: Cluster) => cluster.host.cluster.parts().find(({ r
 t.test('a stopped API server refuses requests, and serves its open watches for 60 s', async t => {
   const cluster = new Cluster({ nodes: 0, stores: 1, apiservers: 2 })
   const seen = []
-  cluster.host.watch(`${inDefault}/configmaps?watch=1`, 600_000, ({ object }) => seen.push(object.metadata.name))
+  const watch = cluster.host.watch(`${inDefault}/configmaps?watch=1`, 600_000, ({ object }) => seen.push(object.metadata.name))
   cluster.wait(1)
   const holder = leaseOf(cluster, 'scheduler').holderIdentity
   t.match(cluster.inject('stop', 'control-0/apiserver').done, /^stopping control-0\/apiserver; it stays down until/)
@@ -24,6 +24,7 @@ t.test('a stopped API server refuses requests, and serves its open watches for 6
   t.ok(seen.includes('late'))
   const seconds = cluster.until('the server has exited', () => !cluster.world.isRunning('control-0/apiserver'))
   t.ok(seconds >= 7 && seconds <= 11, `${seconds} s`)
+  t.ok(watch.value.ok, 'the watch ends without an error')
   t.equal(leaseOf(cluster, 'scheduler').holderIdentity, holder, 'the components use the other server')
 })
 

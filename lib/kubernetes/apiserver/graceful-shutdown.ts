@@ -1,7 +1,7 @@
 // The API server's shutdown after SIGTERM, with upstream's default flags (RunWithContext in genericapiserver.go).
 //
 // The server fails `/readyz` and leaves the Endpoints of the Service `kubernetes`. Then it refuses new connections and
-// requests, and exits when the open ones have ended. It does not end watches, so they usually keep it alive until the timeout.
+// requests, and exits when the open ones have ended. It ends watches only at the timeout, so they usually keep it alive.
 
 import { httpPort } from '../../io/http/index.js'
 import { ask, type Flow, type Rejection, reject, sleep } from '../../runtime/actor/index.js'
@@ -15,6 +15,8 @@ const leaveTimeoutMs = 20_000
 const drainTimeoutMs = 60_000
 /** A shorter wait would count as a retry, and hold up `settled()` and `clock advance` during the whole shutdown. */
 const drainPollMs = 2_000
+/** The time for the ends of the last watches to reach their clients. */
+const flushMs = 100
 const portTimeoutMs = 5_000
 
 export class GracefulShutdown {
@@ -37,7 +39,7 @@ export class GracefulShutdown {
     return reject('unreachable', `${this.#ctx.self} is shutting down`)
   }
 
-  *run(): Flow<void> {
+  *run(endWatches: () => void): Flow<void> {
     const ctx = this.#ctx
     this.#phase = 'leaving'
     ctx.show({ ready: false, problem: 'shutting down' })
@@ -45,6 +47,8 @@ export class GracefulShutdown {
     this.#phase = 'draining'
     const deadlineMs = ctx.nowMs + drainTimeoutMs
     while (ctx.nowMs < deadlineMs && (yield* this.#hasClients())) yield* sleep('real', drainPollMs)
+    endWatches()
+    yield* sleep('real', flushMs)
     ctx.stop('it was stopped')
   }
 

@@ -123,7 +123,7 @@ export class ApiServer {
         if (isReload) server.#expireWatches()
         cache.notifyListeners(cache.cachers)
       },
-      onStoreLost: () => this.#dropWatches()
+      onStoreLost: () => this.dropWatches()
     })
     this.recorder = options.history === undefined ? undefined : new RequestRecorder(ctx, this.#loaded, options.history)
     const { reflector, broadcast, recorder } = this
@@ -309,7 +309,7 @@ export class ApiServer {
   }
 
   /** Ends all watches without an error, so that clients resume them here or on another server. */
-  #dropWatches(): void {
+  dropWatches(): void {
     for (const watchGroup of this.broadcast.watcherGroups()) this.broadcast.end(watchGroup, this.#watchOutput)
   }
 
