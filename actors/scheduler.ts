@@ -56,7 +56,12 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
     const settings = parseSettings(args)
     const { profiles, backOff } = settings
     const startsFromCache = !gatesOf(args.gates).has('WatchListClient')
-    const client = new ApiClient(ctx, { apiservers: args.apiservers, fieldManager: 'kube-scheduler', startsFromCache })
+    const client = new ApiClient(ctx, {
+      apiservers: args.apiservers,
+      fieldManager: 'kube-scheduler',
+      startsFromCache,
+      keepsConnection: true
+    })
     const hasExtenders = (pod: PodInfo): boolean => extenders.some(extender => extender.isInterested(pod))
     const core = new Scheduler({ random: ctx.random, profiles, backOff, hasExtenders, gates: gatesOf(args.gates) })
     const extenders = createExtenders({ ctx, client, core, seenRevisions: () => informers.seen }, args.plugins ?? [], settings.extenders)

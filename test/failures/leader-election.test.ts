@@ -148,3 +148,13 @@ t.test('a new leader renews its Lease at once', async t => {
   const { acquireTime, renewTime } = leaseOf(cluster, 'scheduler')
   t.ok(renewTime > acquireTime)
 })
+
+t.test('leaders whose API server freezes lose their Leases, and lead again through another server', async t => {
+  const cluster = new Cluster({ nodes: 0, stores: 1, apiservers: 2 })
+  const holderOf = (component: string) =>
+    JSON.parse(cluster.send('GET', leasePath(component), undefined, 'control-1/apiserver').text).spec.holderIdentity
+  const before = { scheduler: holderOf('scheduler'), 'controller-manager': holderOf('controller-manager') }
+  cluster.inject('pause', 'control-0/apiserver')
+  cluster.wait(45)
+  for (const [component, holder] of Object.entries(before)) t.not(holderOf(component), holder, component)
+})

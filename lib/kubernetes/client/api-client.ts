@@ -43,6 +43,11 @@ export interface ApiClientOptions extends SharedInformerOptions {
   readonly fieldManager?: string // The manager that owns the written fields. The server has a default.
   readonly timeoutMs?: number // Covers the whole call, including retries.
   readonly attemptTimeoutMs?: number
+  /**
+   * Stays with an API server that has stopped responding until `connectionTimeoutMs` has passed, as client-go keeps its
+   * HTTP/2 connection. A leader therefore loses its Lease if its server freezes.
+   */
+  readonly keepsConnection?: boolean
   /** Records the outcome of `create`, `update`, `patch` and `delete` calls that succeed or find the object missing. */
   readonly writes?: WriteTracker
 }
@@ -113,6 +118,7 @@ const serializeBody = (body: unknown, contentType: string | undefined): string =
 const callTimeoutMs = 30_000
 const attemptTimeoutMs = 10_000
 const livezTimeoutMs = 5_000
+const connectionTimeoutMs = 45_000 // client-go pings a connection after 30 s of silence, and waits 15 s for the response.
 const retryAfterAttemptsMax = 10 // How many times a Retry-After is obeyed, as in client-go.
 // The delays are short because a rejected attempt is very cheap, and a restarted API server is back within tenths of a second.
 const retryLimits = { baseMs: 5, maxMs: 100 }
@@ -288,7 +294,7 @@ export class ApiClient {
     const opened: Outcome<Source<Uint8Array>> = yield* open(apiserver, timeoutMs, 'watch', request)
     if (opened.ok) return ok({ source: opened.value, apiserver })
     const error = failureToApiError(opened.error)
-    if (isTransportFailure(opened.error) || hasLostStore(error)) this.reportFailure(apiserver)
+    if (this.#hasLostConnection(apiserver, opened.error) || hasLostStore(error)) this.reportFailure(apiserver)
     return failed(error)
   }
 
@@ -322,13 +328,19 @@ export class ApiClient {
       const outcome: Outcome<ApiResponse> = yield* ask(apiserver, attemptMs, 'request', request)
       const result = outcome.ok ? decodeResponse(outcome.value, options) : failed(failureToApiError(outcome.error))
       if (outcome.ok) this.recordContact(apiserver)
-      else if (isTransportFailure(outcome.error)) this.reportFailure(apiserver)
+      else if (this.#hasLostConnection(apiserver, outcome.error)) this.reportFailure(apiserver)
       if (!result.ok && hasLostStore(result.error)) this.reportFailure(apiserver)
       if (!outcome.ok && options.failsFast === true && attempts >= this.#options.apiservers.length) return result
       const delayMs = this.#retryDelayMs(request, outcome, result, attempts, backOff)
       if (delayMs === undefined || this.#ctx.nowMs + delayMs >= deadlineMs) return result
       if (delayMs > 0) yield { step: 'sleep', clock: 'real', delayMs }
     }
+  }
+
+  #hasLostConnection(apiserver: ApiRef, failure: Failure): boolean {
+    if (failure.code !== 'timeout' || this.#options.keepsConnection !== true) return isTransportFailure(failure)
+    const contactMs = this.#lastContactMs.get(apiserver)
+    return contactMs === undefined || this.#ctx.nowMs - contactMs >= connectionTimeoutMs
   }
 
   /** Returns how long to wait before resending the request, or undefined if it must not be retried. */

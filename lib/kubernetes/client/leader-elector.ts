@@ -291,7 +291,7 @@ export class LeaderElector {
     return yield* this.#write(read.ok ? read.value : undefined, deadlineMs)
   }
 
-  /** As in client-go, a request gets half of the renew deadline, so that there is time to try another API server. */
+  /** As in client-go, a request gets half of the renew deadline, so that there is time for a second attempt. */
   #callOptions(deadlineMs: number): { readonly timeoutMs: number } {
     return { timeoutMs: Math.min(this.#options.renewDeadlineMs / 2, deadlineMs - this.#ctx.nowMs) }
   }

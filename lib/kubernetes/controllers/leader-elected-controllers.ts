@@ -37,7 +37,7 @@ export class LeaderElectedControllers {
   #remoteLeader: string | undefined
 
   constructor(ctx: Context<unknown>, config: ControllerManagerConfig, selection: ControllerSelection, spawn: SpawnController) {
-    const client = new ApiClient(ctx, { apiservers: config.apiservers, fieldManager: 'kube-controller-manager' })
+    const client = new ApiClient(ctx, { apiservers: config.apiservers, fieldManager: 'kube-controller-manager', keepsConnection: true })
     const enabled = findEnabledControllers(selection.ok ? selection.selected : [], config.options)
     this.#ctx = ctx
     this.#selection = selection
