@@ -31,7 +31,7 @@ export const parts: readonly Part[] = [
   { name: 'fault-table', files: /^e2e\/fault-table/ },
   { name: 'chaos', files: /^(e2e|journeys)\/(chaos|fault-impact)/ },
   { name: 'chaos-guide', files: /^docs\/chaos/, runsAlone: true },
-  { name: 'faults', files: /^(faults\/|e2e\/(faults|api-faults|dns|pod-traffic|partition|link-fault-scope))/ },
+  { name: 'faults', files: /^(faults\/|e2e\/(faults|api-faults|fault-probes|dns|pod-traffic|partition|link-fault-scope))/ },
   {
     name: 'containers',
     files: /^(containers\/|e2e\/(containers|real-pod|allowed-ports|linux-namespaces|user-images|cluster-run))/

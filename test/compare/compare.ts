@@ -3,6 +3,7 @@
 // - `npm run compare` starts both sides and runs everything. The real programs must be on the PATH.
 // - `npm run compare -- --only drawn,job` selects scenarios by name, or the groups "drawn" (random objects), "fields",
 //   "rollouts", "requests" and "controllers".
+// - `npm run compare -- faults` compares the two while their components fail. `faults/compare-faults.ts` has its flags.
 // - `npm run compare -- REAL_KUBECONFIG OUR_KUBECONFIG` sends only the random objects, to running servers.
 //
 // `--count 3000`, `--seed 1`, `--kind Pod` and `--field REGEXP` control the generated input. Each difference is printed
@@ -13,6 +14,7 @@ import { parseArgs } from 'node:util'
 import { onBoth, Server } from './api-server-client.js'
 import { ClusterScenarioContext, prepareCluster } from './cluster-scenario-context.js'
 import { ControlPlanes, requirePrograms } from './control-planes.js'
+import { compareFaults } from './faults/compare-faults.js'
 import { compareFields } from './fields/compare-fields.js'
 import type { Trial } from './fields/field-change-trial.js'
 import { fieldTrials, rolloutTrials } from './fields/generate-trials.js'
@@ -31,6 +33,7 @@ const options = {
 } as const
 
 async function run(): Promise<boolean> {
+  if (process.argv[2] === 'faults') return compareFaults(process.argv.slice(3))
   const { values, positionals } = parseArgs({ allowPositionals: true, options })
   const randomOptions: RandomObjectOptions = { count: Number(values.count), seed: Number(values.seed), kind: values.kind }
   if (!(randomOptions.count > 0) || !Number.isInteger(randomOptions.seed)) throw new Error('--count and --seed take whole numbers')
@@ -43,6 +46,7 @@ async function run(): Promise<boolean> {
     await compareRandomObjects(await onBoth([real, ours], Server.of), report, randomOptions)
     return report.finish(false)
   }
+  if (values.only === 'faults') return compareFaults([])
   const only = values.only?.split(',')
   const select = <S>(group: string, scenarios: readonly Scenario<S>[]) =>
     scenarios.filter(({ name }) => only === undefined || only.some(word => word === group || name.startsWith(word)))

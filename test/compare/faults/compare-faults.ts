@@ -1,0 +1,101 @@
+// Runs the probes on upstream and on kabuki, and prints those that differ.
+//
+// - `--only REGEXP` selects experiments by name, and `--jobs` says how many clusters run at a time.
+// - `--recorded` uses upstream's recorded results instead of its programs.
+// - `--sim` runs kabuki in the simulator, with `--seed`.
+// - `--record` adds a run to upstream's recorded results, and does not run kabuki. With `--replace` it discards the older
+//   runs, and with `--varying` it selects the experiments whose runs disagree.
+// - `--verbose` also prints the probes that match.
+
+import { parseArgs } from 'node:util'
+import { type Experiment, Probes } from './experiment.js'
+import { experiments } from './experiments/index.js'
+import { knownDifferences } from './known-differences.js'
+import { SimulatedPlane } from './planes/simulator.js'
+import { ThreadsPlane } from './planes/threads.js'
+import { requireUpstream, runOnUpstream } from './record-upstream.js'
+import { isVarying, matchesSomeRun, probesOf, type Recording, type Results, readRecording, writeRecording } from './results.js'
+
+const options = {
+  only: { type: 'string', default: '' },
+  jobs: { type: 'string', default: '4' },
+  seed: { type: 'string', default: '1' },
+  recorded: { type: 'boolean' },
+  sim: { type: 'boolean' },
+  record: { type: 'boolean' },
+  replace: { type: 'boolean' },
+  varying: { type: 'boolean' },
+  verbose: { type: 'boolean' }
+} as const
+
+type Runner = (experiment: Experiment, onStarted: () => void) => Promise<Results>
+
+/** Only one cluster starts at a time, because a start takes all processors. Resolves to false if an experiment failed. */
+async function runAll(selected: Experiment[], jobs: number, run: Runner, onResults: (experiment: Experiment, results: Results) => void) {
+  const running = new Set<Promise<void>>()
+  let hasFailed = false
+  for (const experiment of selected) {
+    if (running.size >= jobs) await Promise.race(running)
+    await new Promise<void>(onStarted => {
+      const job = run(experiment, onStarted)
+        .then(results => onResults(experiment, results))
+        .catch(error => {
+          hasFailed = true
+          console.log(`failed: ${experiment.name}\n  ${error.message}`)
+        })
+        .finally(() => running.delete(job))
+        .finally(onStarted)
+      running.add(job)
+    })
+  }
+  await Promise.all(running)
+  return !hasFailed
+}
+
+function addRun(recording: Recording, experiment: Experiment, results: Results, replaces = false): void {
+  for (const [name] of probesOf(recording, experiment.name)) if (replaces || !(name in results)) delete recording.probes[name]
+  for (const [name, result] of Object.entries(results)) recording.probes[name] = [...(recording.probes[name] ?? []), result]
+  console.log(`ran on upstream: ${experiment.name}`)
+}
+
+export async function compareFaults(args: string[]): Promise<boolean> {
+  const { values } = parseArgs({ args, options })
+  const jobs = Number(values.jobs)
+  if (!(jobs >= 1)) throw new Error('--jobs takes a positive number')
+  const recording = readRecording()
+  const selected = experiments
+    .filter(({ name }) => new RegExp(values.only).test(name))
+    .filter(({ name }) => !values.varying || probesOf(recording, name).some(([, runs]) => isVarying(runs)))
+    .filter(experiment => !values.sim || SimulatedPlane.canRun(experiment))
+  if (selected.length === 0) throw new Error('no experiment is selected')
+  const onUpstream: Runner = ({ name }, onStarted) => runOnUpstream(name, onStarted)
+  if (values.record) {
+    const programs = requireUpstream()
+    return runAll(selected, jobs, onUpstream, (experiment, results) => {
+      const latest = readRecording()
+      addRun(latest, experiment, results, values.replace)
+      writeRecording({ ...latest, programs })
+    })
+  }
+  // A new run joins the recorded ones, because one run does not show every result of a probe that varies.
+  if (!values.recorded) requireUpstream()
+  const hasUpstreamRun = values.recorded || (await runAll(selected, jobs, onUpstream, (...run) => addRun(recording, ...run)))
+
+  const counts = { matches: 0, known: 0, differs: 0 }
+  const onKabuki: Runner = (experiment, onStarted) =>
+    Probes.run(experiment, values.sim ? new SimulatedPlane(experiment, Number(values.seed)) : new ThreadsPlane(experiment), onStarted)
+  const hasKabukiRun = await runAll(selected, jobs, onKabuki, (experiment, results) => {
+    for (const name of new Set([...probesOf(recording, experiment.name).map(([name]) => name), ...Object.keys(results)])) {
+      const runs = recording.probes[name] ?? []
+      const verdict = matchesSomeRun(results[name], runs) ? 'matches' : knownDifferences.includes(name) ? 'known' : 'differs'
+      counts[verdict]++
+      if (verdict === 'matches' && !values.verbose) continue
+      console.log(`${verdict}: ${name}`)
+      for (const run of new Set(runs.map(run => JSON.stringify(run)))) console.log(`  upstream  ${run}`)
+      console.log(`  kabuki    ${JSON.stringify(results[name])}`)
+    }
+  })
+  const total = counts.matches + counts.known + counts.differs
+  console.log(`${counts.matches} of ${total} probes match: ${counts.known} known differences, ${counts.differs} others`)
+  return hasUpstreamRun && hasKabukiRun && counts.differs === 0
+}

@@ -1,0 +1,44 @@
+// Holds what kabuki's two hosts share: the cluster's configuration, the translation of faults, and the placement of leaders.
+
+import type { Fault } from '../../../../lib/faults/index.js'
+import { controlMachines, leasePath, machineOfHolder, type Plane, type PlaneFault, type PlaneOptions, read, waitUntil } from './plane.js'
+
+export const configOf = ({ nodes, storeQuotaBytes = 0 }: PlaneOptions) => ({
+  nodes,
+  storeQuotaBytes,
+  stores: 3,
+  apiservers: 2,
+  controllerManagers: 2,
+  schedulers: 2
+})
+
+export function faultOf({ target, ...fault }: PlaneFault): Fault {
+  if (fault.action === 'partition') return { ...fault, targets: [target, controlMachines.filter(other => other !== target).join()] }
+  if (fault.action === 'restart') return { action: 'kill', targets: [target] }
+  if (fault.action === 'kill') return { ...fault, targets: [target], stayDown: true }
+  return { ...fault, targets: [target] }
+}
+
+export const healingOf = (component?: string): Fault =>
+  component === undefined ? { action: 'heal', targets: [], all: true } : { action: 'resume', targets: [component] }
+
+/** Holds elections until the leaders are where `plane.ts` says. */
+export async function placeLeaders(plane: Plane): Promise<void> {
+  await waitUntil(plane, 'control-2 leads the store', async () => {
+    const leader = await plane.storeLeader()
+    if (leader === 'control-2' || leader === undefined) return leader !== undefined
+    await plane.inject({ action: 'kill', target: `${leader}/store` })
+    await waitUntil(plane, 'another member leads', async () => ![leader, undefined].includes(await plane.storeLeader()))
+    await plane.heal()
+    await plane.sleep(2)
+    return false
+  })
+  for (const role of ['controller-manager', 'scheduler']) {
+    const leader = async () => machineOfHolder(await read(plane, leasePath(role)))
+    await waitUntil(plane, `a ${role} leads`, leader)
+    if ((await leader()) === 'control-0') continue
+    await plane.inject({ action: 'kill', target: `control-1/${role}` })
+    await waitUntil(plane, `control-0/${role} leads`, async () => (await leader()) === 'control-0')
+    await plane.heal()
+  }
+}

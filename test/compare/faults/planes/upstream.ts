@@ -1,0 +1,178 @@
+// Runs probes against upstream's own programs, on emulated machines. This process must have its own network (`rerunInOwnNetwork`).
+
+import { spawn } from 'node:child_process'
+import { join } from 'node:path'
+import { Lab, type Machine, nodeImage } from '../../../../build/emulated-machines/index.js'
+import { HttpsClient } from './https-client.js'
+import { controlMachines, leasePath, type Plane, type PlaneFault, type PlaneOptions, read, waitUntil } from './plane.js'
+import { apiPort, etcdUrl, podRangeOf, UpstreamCommands } from './upstream-commands.js'
+import { UpstreamService } from './upstream-service.js'
+
+/** Each member has a file system of its own, which a probe can fill. It holds etcd's two preallocated log files of 64 MB. */
+const diskSize = '256m'
+/** No machine has this hardware address, so packets that are sent to it are lost. */
+const nobody = '02:00:00:00:00:ff'
+const electedRoles = ['controller-manager', 'scheduler'] as const
+
+export class UpstreamPlane extends HttpsClient implements Plane {
+  readonly webImage = nodeImage('nginx')
+  readonly #options: PlaneOptions
+  readonly #machines = new Map<string, Machine>()
+  readonly #services = new Map<string, UpstreamService>()
+  readonly #repairs: (() => unknown)[] = []
+  readonly #controls: Machine[] = []
+  #commands: UpstreamCommands
+
+  constructor(options: PlaneOptions) {
+    super()
+    this.#options = options
+  }
+
+  async use<T>(work: () => Promise<T>): Promise<T> {
+    const lab = await Lab.start()
+    try {
+      await this.#start(lab).catch(error => {
+        const logs = [...this.#services].map(([name, { recentLog }]) => `${name}: ${recentLog}`)
+        throw new Error(`${error.message}\n${logs.join('\n')}`)
+      })
+      return await work()
+    } finally {
+      await Promise.all([...this.#services.values()].map(service => service.stop('SIGKILL')))
+      await lab.stop()
+    }
+  }
+
+  async inject(fault: PlaneFault): Promise<void> {
+    if (fault.action === 'partition') return this.#partition(this.#machines.get(fault.target))
+    const service = this.#services.get(fault.target)
+    this.#repairs.push(() => service.start())
+    if (fault.action === 'kill') await service.stop('SIGKILL')
+    if (fault.action === 'stop') void service.stop('SIGTERM')
+    if (fault.action === 'pause') service.signal('SIGSTOP')
+    if (fault.action === 'restart') service.signal('SIGKILL')
+    if (fault.action === 'slow-disk') this.#delaySyncs(service, fault.delayMs)
+    if (fault.action === 'fill-disk') await this.#fillDisk(service.machine)
+  }
+
+  async heal(component?: string): Promise<void> {
+    if (component !== undefined) return this.#services.get(component).start()
+    await Promise.all(this.#repairs.splice(0).map(repair => repair()))
+  }
+
+  async storeLeader(): Promise<string | undefined> {
+    const leads = await Promise.all(this.#controls.map(machine => this.#statusOf(machine).then(status => status?.leads)))
+    return controlMachines[leads.indexOf(true)]
+  }
+
+  /** The restore follows kubernetes.io: it stops the API servers first, and restarts the other components afterwards. */
+  async backUp(): Promise<() => Promise<void>> {
+    const [first] = this.#controls
+    const file = join(first.directory, 'backup')
+    await first.run(['etcdctl', `--endpoints=${etcdUrl(first)}`, 'snapshot', 'save', file])
+    return async () => {
+      const services = [...this.#services.values()].filter(({ machine }) => this.#controls.includes(machine))
+      await Promise.all(services.map(service => service.stop('SIGKILL')))
+      for (const machine of this.#controls) {
+        await machine.run(['rm', '-r', 'disk/etcd'])
+        await machine.run(['etcdutl', 'snapshot', 'restore', file, ...this.#commands.memberFlags(machine)])
+      }
+      for (const service of services) service.start()
+      await this.#waitForApiServers()
+    }
+  }
+
+  async #start(lab: Lab): Promise<void> {
+    lab.attachSelf()
+    for (const name of controlMachines) this.#controls.push(await lab.machine(name))
+    this.#commands = new UpstreamCommands(this.#controls, this.#options)
+    const servers = this.#controls.slice(0, 2)
+    const urls = servers.map(({ address }) => `https://${address}:${apiPort}`)
+    this.connect(urls, this.#commands.credentialsOf('admin', ['system:masters']))
+    for (const machine of this.#controls) {
+      await machine.run(`mkdir disk; mount -t tmpfs -o size=${diskSize} tmpfs disk`)
+      this.#run(machine, 'store')
+    }
+    await this.#placeStoreLeader()
+    for (const machine of servers) this.#run(machine, 'apiserver')
+    await this.#waitForApiServers()
+    for (const machine of servers) {
+      this.#run(machine, 'balancer')
+      for (const role of electedRoles) this.#run(machine, role)
+      for (const role of electedRoles) await waitUntil(this, `a ${role} leads`, () => read(this, leasePath(role)))
+    }
+    await this.#startNodes(lab)
+    await this.#placeStoreLeader()
+  }
+
+  async #startNodes(lab: Lab): Promise<void> {
+    const nodes: Machine[] = []
+    for (let index = 0; index < this.#options.nodes; index++) {
+      const machine = await lab.node(`worker-${index + 1}`)
+      nodes.push(machine)
+      for (const role of ['balancer', 'kubelet', ...(this.#options.hasProxies ? ['kube-proxy'] : [])]) this.#run(machine, role, index)
+    }
+    for (const machine of nodes) {
+      for (const [index, other] of nodes.entries()) if (other !== machine) machine.route(podRangeOf(index), other)
+      await waitUntil(this, `${machine.name} accepts pods`, async () => {
+        const node = await read(this, `/api/v1/nodes/${machine.name}`)
+        return node !== undefined && node.spec.taints === undefined
+      })
+    }
+  }
+
+  #run(machine: Machine, role: string, index = 0): void {
+    this.#machines.set(machine.name, machine)
+    this.#services.set(`${machine.name}/${role}`, new UpstreamService(machine, this.#commands[role](machine, index)))
+  }
+
+  async #waitForApiServers(): Promise<void> {
+    for (const server of [0, 1]) {
+      const isReady = async () => (await this.send({ method: 'GET', path: '/readyz', server, timeoutS: 3 })).status === 200
+      await waitUntil(this, `API server ${server} is ready`, isReady)
+    }
+  }
+
+  #placeStoreLeader(): Promise<void> {
+    const wanted = this.#controls[2]
+    return waitUntil(this, 'control-2 leads the store', async () => {
+      const status = await this.#statusOf(wanted)
+      if (status?.hasLeader && !status.leads)
+        await wanted.attempt(['etcdctl', `--endpoints=${this.#controls.map(etcdUrl)}`, 'move-leader', BigInt(status.id).toString(16)])
+      return status?.leads
+    })
+  }
+
+  async #statusOf(machine: Machine) {
+    try {
+      const response = await fetch(`${etcdUrl(machine)}/v3/maintenance/status`, { method: 'POST', signal: AbortSignal.timeout(500) })
+      const { header, leader } = await response.json()
+      return { id: header.member_id, hasLeader: leader !== undefined, leads: leader === header.member_id }
+    } catch {
+      return undefined
+    }
+  }
+
+  async #partition(machine: Machine): Promise<void> {
+    const others = this.#controls.filter(other => other !== machine)
+    const links = others.flatMap(other => [
+      [machine, other],
+      [other, machine]
+    ])
+    const onEach = (verb: string) =>
+      Promise.all(links.map(([from, to]) => from.run(`ip neighbour ${verb} ${to.address} dev eth0 lladdr ${nobody} nud permanent`)))
+    await onEach('replace')
+    this.#repairs.push(() => onEach('delete'))
+  }
+
+  #delaySyncs({ pid }: UpstreamService, delayMs: number): void {
+    const calls = 'fsync,fdatasync'
+    const args = ['--follow-forks', `--attach=${pid}`, `--trace=${calls}`, `--inject=${calls}:delay_enter=${delayMs}ms`]
+    const tracer = spawn('strace', args, { stdio: 'ignore' })
+    this.#repairs.push(() => tracer.kill())
+  }
+
+  async #fillDisk(machine: Machine): Promise<void> {
+    await machine.attempt('cat /dev/zero >disk/filler')
+    this.#repairs.push(() => machine.run('rm disk/filler'))
+  }
+}
