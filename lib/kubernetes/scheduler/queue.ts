@@ -45,6 +45,8 @@ export interface BackOffLimits {
 }
 
 export const queueLimits = { backOffBaseMs: 1_000, backOffMaxMs: 10_000, unschedulableMaxMs: 300_000 } as const
+/** Upstream ends back-offs once a second, at the first flush after their time. */
+const flushEveryMs = 1_000
 const noPlugins: ReadonlySet<string> = new Set()
 
 export class SchedulingQueue {
@@ -221,7 +223,7 @@ export class SchedulingQueue {
         entry.dueMs = this.#backOffEndMs(entry)
         return this.#backOff.push(entry)
       case 'errorBackOff':
-        entry.dueMs = this.#backOffEndMs(entry)
+        entry.dueMs = Math.ceil(this.#backOffEndMs(entry) / flushEveryMs) * flushEveryMs
         return this.#errorBackOff.push(entry)
       case 'gated':
         if (!isGated(entry.pod)) this.#gatedByPlugin.add(entry)

@@ -176,8 +176,9 @@ t.test('a pod is assumed to be on its node while it is being bound, until the bi
   t.equal(scheduler.next(11), undefined, 'a stale update of a bound pod is ignored')
   scheduler.podSet({ ...second, spec: { ...second.spec, nodeName: 'x' } }, 20)
   t.equal(scheduler.cluster.placement('uid-q')?.assumed, false)
+  t.equal(scheduler.next(1010), undefined, 'a back-off ends at a whole second')
   t.match(
-    expectUnschedulable(scheduler.next(1010)).message,
+    expectUnschedulable(scheduler.next(2000)).message,
     /1 Insufficient cpu/,
     'the pod whose binding failed is retried after its back-off'
   )
