@@ -1,7 +1,7 @@
 // Pure functions that compute the conditions of a terminating namespace from the content that remains in it. The
 // conditions and messages match upstream.
 
-import { type ApiObject, type Condition, findCondition, formatTime } from '../../object/index.js'
+import { type ApiObject, type Condition, findCondition, formatTime, parseTime } from '../../object/index.js'
 import type { DiscoveredResource } from '../discovery.js'
 
 export interface RemainingObjects {
@@ -43,7 +43,7 @@ export function namespaceConditions(
   report: NamespaceContentReport,
   nowMs: number
 ): readonly Condition[] {
-  const problems = findProblems(report)
+  const problems = findProblems(withOverduePodsAsFailure(report, nowMs))
   let changed = false
   const next: Condition[] = (old ?? []).filter(({ type }) => !conditionTypes.some(name => healthyConditions[name].type === type))
   for (const name of conditionTypes) {
@@ -60,6 +60,16 @@ export function namespaceConditions(
     next.push({ type, status, reason, message, lastTransitionTime: lastTransitionTime ?? formatTime(nowMs) })
   }
   return changed ? next : (old ?? [])
+}
+
+/** As upstream, it is a failure if pods outlive their grace period without a finalizer, for example on a dead node. */
+function withOverduePodsAsFailure(report: NamespaceContentReport, nowMs: number): NamespaceContentReport {
+  const isOverdue = ({ metadata }: ApiObject): boolean =>
+    (metadata.finalizers ?? []).length === 0 && (parseTime(metadata.deletionTimestamp ?? '') ?? nowMs) < nowMs
+  const pods = report.remaining.find(({ resource }) => resource.group === '' && resource.plural === 'pods')?.objects ?? []
+  if (pods.length === 0 || !pods.every(isOverdue)) return report
+  const failure = `unexpected items still remain in namespace: ${pods[0]?.metadata.namespace} for gvr: /v1, Resource=pods`
+  return { ...report, deletionFailures: [...report.deletionFailures, failure], remaining: [] }
 }
 
 function findProblems({ discoveryFailures, deletionFailures, remaining }: NamespaceContentReport): Partial<typeof healthyConditions> {
