@@ -51,7 +51,7 @@ export function buildJobSnapshot(job: Job, pods: readonly Pod[]): JobSnapshot {
   const { status = {} } = job
   const { succeeded: uncountedSucceeded = [], failed: uncountedFailed = [] } = status.uncountedTerminatedPods ?? {}
   const valid = pods.filter(pod => hasTrackingFinalizer(pod) && (!isIndexed(job) || completionIndexOf(pod, job) !== undefined))
-  const newSucceeded = valid.filter(pod => hasSucceeded(pod) && !uncountedSucceeded.includes(uidOf(pod)))
+  const newSucceeded = valid.filter(pod => countsAsSuccess(pod, job) && !uncountedSucceeded.includes(uidOf(pod)))
   const newFailed = valid.filter(pod => hasFailed(pod, job) && !uncountedFailed.includes(uidOf(pod)))
   const active = pods.filter(isPodActive)
   const indexes = isIndexed(job) ? indexesOf(job, pods, valid, active) : undefined
@@ -71,12 +71,20 @@ export function buildJobSnapshot(job: Job, pods: readonly Pod[]): JobSnapshot {
   }
 }
 
+/**
+ * A deleted pod can succeed after it was recorded as failed. It stays a failure, or the Job would be complete with too few
+ * successes. Upstream has that race.
+ */
+const countsAsSuccess = (pod: Pod, { status }: Job): boolean =>
+  hasSucceeded(pod) && status?.uncountedTerminatedPods?.failed?.includes(uidOf(pod)) !== true
+
 function indexesOf(job: Job, pods: readonly Pod[], valid: readonly Pod[], active: readonly Pod[]): JobIndexes {
   const { completions = 0, backoffLimitPerIndex } = job.spec
   const { completedIndexes = '', failedIndexes = '' } = job.status ?? {}
   const trackedPods = pods.filter(pod => hasTrackingFinalizer(pod) && completionIndexOf(pod, job) !== undefined)
   const previouslySucceeded = parseIndexSet(completedIndexes, completions)
-  const succeeded = unionIndexSets(previouslySucceeded, podIndexes(trackedPods.filter(hasSucceeded), job))
+  const succeededPods = trackedPods.filter(pod => countsAsSuccess(pod, job))
+  const succeeded = unionIndexSets(previouslySucceeded, podIndexes(succeededPods, job))
   if (backoffLimitPerIndex === undefined) return { previouslySucceeded, succeeded, failed: undefined, awaitingReplacement: new Map() }
   const failed = unionIndexSets(parseIndexSet(failedIndexes, completions), podIndexes(trackedPods.filter(pod => failsIndex(pod, job)), job)) // biome-ignore format: one thought
   const coveredIndexes = unionIndexSets(unionIndexSets(succeeded, failed), podIndexes(active, job))

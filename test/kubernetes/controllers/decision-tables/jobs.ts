@@ -422,3 +422,12 @@ t.test('status validation accepts the start times that the controller writes', a
     'a suspended Job with zero completions may complete without a startTime'
   )
 })
+
+t.test('a deleted pod that succeeds after it was recorded as failed does not complete its Job', async t => {
+  const pods = ['s0', 's1', 's2'].map(name => podOf(name, { deleted: name === 's0' }))
+  const status = { uncountedTerminatedPods: { failed: [pods[0].metadata.uid] } }
+  for (const owner of [job({}, status), indexed({}, status)]) {
+    t.hasStrict(buildJobSnapshot(owner, pods), { succeeded: 2, failed: 1 })
+    t.notOk(isComplete(buildJobSnapshot(owner, pods), 0))
+  }
+})
