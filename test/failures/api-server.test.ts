@@ -83,3 +83,18 @@ t.test('the Service kubernetes lists every API server, and drops one whose lease
   cluster.wait(12)
   t.strictSame(addresses(), all.slice(0, 2))
 })
+
+t.test('all informers of a standby scheduler leave a frozen API server within a minute', async t => {
+  const cluster = new Cluster({ nodes: 0, stores: 1, apiservers: 2, schedulers: 2 })
+  const [standby] = cluster.host.cluster.parts().filter(({ role, leads }) => role === 'scheduler' && !leads)
+  const local = standby.address.replace('scheduler', 'apiserver')
+  const other = local === 'control-0/apiserver' ? 'control-1/apiserver' : 'control-0/apiserver'
+  const countWatches = (apiserver: string): number =>
+    cluster.world.client.call(apiserver, 1000, 'watches').value.watches.filter(({ from }) => from === standby.address).length
+  cluster.wait(1)
+  const count = countWatches(local)
+  t.ok(count > 5)
+  cluster.inject('pause', local)
+  cluster.wait(60)
+  t.equal(countWatches(other), count)
+})

@@ -130,6 +130,8 @@ export class ApiClient {
   readonly #ctx: ClientContext
   readonly #options: ApiClientOptions
   readonly #lastContactMs = new Map<ApiRef, number>()
+  /** The servers that have sent nothing since a liveness probe that is in flight, or has failed. */
+  readonly #probes = new Map<ApiRef, 'pending' | 'failed'>()
   #serverIndex = 0
 
   constructor(ctx: ClientContext, options: ApiClientOptions) {
@@ -159,19 +161,31 @@ export class ApiClient {
   /** Records that an API server has just sent a response or a watch event. */
   recordContact(apiserver: ApiRef): void {
     this.#lastContactMs.set(apiserver, this.#ctx.nowMs)
+    this.#probes.delete(apiserver)
   }
 
   /**
    * Returns whether an API server was active within `recentMs`, or else responds to a liveness probe. Idle watches need
    * this because a stream from a paused or partitioned server does not end by itself (client-go pings its HTTP/2
-   * connections instead). If several callers check at the same time, only one sends the probe.
+   * connections instead). If several callers check at the same time, only one sends the probe. If that
+   * fails, the others learn it at their next check.
    */
   *isAlive(apiserver: ApiRef, recentMs: number): Flow<boolean> {
     if (this.#ctx.nowMs - (this.#lastContactMs.get(apiserver) ?? Number.NEGATIVE_INFINITY) < recentMs) return true
+    if (this.#probes.has(apiserver)) return this.#probes.get(apiserver) === 'pending'
     const request = { method: 'GET', path: pingPath } as const
-    this.recordContact(apiserver)
-    const outcome: Outcome<ApiResponse> = yield* ask(apiserver, livezTimeoutMs, 'request', request)
-    if (outcome.ok) return true
+    this.#probes.set(apiserver, 'pending')
+    let outcome: Outcome<ApiResponse>
+    try {
+      outcome = yield* ask(apiserver, livezTimeoutMs, 'request', request)
+    } finally {
+      this.#probes.delete(apiserver) // The caller may have been cancelled.
+    }
+    if (outcome.ok) {
+      this.recordContact(apiserver)
+      return true
+    }
+    this.#probes.set(apiserver, 'failed')
     this.#lastContactMs.delete(apiserver)
     this.reportFailure(apiserver)
     return false
@@ -292,7 +306,10 @@ export class ApiClient {
     const apiserver = this.apiserver
     const request: ApiRequest = { method: 'GET', path, ...form }
     const opened: Outcome<Source<Uint8Array>> = yield* open(apiserver, timeoutMs, 'watch', request)
-    if (opened.ok) return ok({ source: opened.value, apiserver })
+    if (opened.ok) {
+      this.recordContact(apiserver)
+      return ok({ source: opened.value, apiserver })
+    }
     const error = failureToApiError(opened.error)
     if (this.#hasLostConnection(apiserver, opened.error) || hasLostStore(error)) this.reportFailure(apiserver)
     return failed(error)
