@@ -31,6 +31,7 @@ export interface Watch {
 export const inDefault = '/api/v1/namespaces/default'
 export const configMaps = `${inDefault}/configmaps`
 const pollS = 0.25
+const attemptS = 2
 /** A new cluster needs a moment to start its remaining controllers and standbys. */
 const warmUpS = 5
 
@@ -109,18 +110,21 @@ export class Probes {
     return { status, body: text.startsWith('{') ? JSON.parse(text) : text, seconds: this.plane.nowS() - startedS }
   }
 
-  /** Resolves to the object, or to undefined if the request fails. */
-  async get(path: string, options: SendOptions = { timeoutS: 2 }): Promise<any> {
-    const { status, body } = await this.send('GET', path, undefined, options)
-    return status === 200 ? body : undefined
+  /** Resolves to the object, or to undefined if the request fails. One that hangs is repeated, because another may not. */
+  async get(path: string, { server = 1, timeoutS = 10 }: SendOptions = {}): Promise<any> {
+    for (let leftS = timeoutS; leftS > 0; leftS -= attemptS) {
+      const { status, body } = await this.send('GET', path, undefined, { server, timeoutS: Math.min(leftS, attemptS) })
+      if (status !== 'no response') return status === 200 ? body : undefined
+    }
+    return undefined
   }
 
   async list(path: string): Promise<any[]> {
     return (await this.get(path))?.items ?? []
   }
 
-  /** Sends a write that the experiment needs, and resolves to the object. */
-  async write(method, path: string, body?: unknown, server = 1): Promise<any> {
+  /** Sends a request that must succeed, and resolves to the object. */
+  async request(method, path: string, body?: unknown, server = 1): Promise<any> {
     const response = await this.send(method, path, body, { server, timeoutS: 60 })
     if (!(Number(response.status) < 300)) throw new Error(`${method} ${path}: ${response.status} ${response.body?.message}`)
     return response.body
@@ -151,8 +155,8 @@ export class Probes {
 
   /** Resolves to the distinct reasons of the Events about an object. */
   async reasonsOf(name: string): Promise<string[]> {
-    const events = await this.list(`/api/v1/events?fieldSelector=involvedObject.name%3D${name}`)
-    return [...new Set(events.map(({ reason }) => reason))].sort()
+    const { items } = await this.request('GET', `/api/v1/events?fieldSelector=involvedObject.name%3D${name}`)
+    return [...new Set(items.map(({ reason }) => reason))].sort()
   }
 }
 

@@ -8,7 +8,7 @@ const callTimeoutMs = 1000
 
 async function createService(probe: Probes, name: string): Promise<number> {
   const spec = { type: 'NodePort', selector: { app: 'web' }, ports: [{ port: 80 }] }
-  const service = await probe.write('POST', `${inDefault}/services`, { ...named(name), spec })
+  const service = await probe.request('POST', `${inDefault}/services`, { ...named(name), spec })
   return service.spec.ports[0].nodePort
 }
 
@@ -42,7 +42,7 @@ const ofProxy = actions.map(
       await probe.inject(faultOn(action, 'worker-1/kube-proxy'))
       probe.record('a call to an old Service fails', await probe.when(async () => !(await responds(faulty, kept)), 5))
       const added = await createService(probe, 'added')
-      await probe.write('DELETE', `${inDefault}/services/deleted`)
+      await probe.request('DELETE', `${inDefault}/services/deleted`)
       await probe.at(10)
       probe.record('new and deleted Services respond', { added: await onBothNodes(added), deleted: await onBothNodes(deleted) })
       await probe.heal()
@@ -62,7 +62,7 @@ const replacedPod: Experiment = {
     const port = await createService(probe, 'web')
     for (const host of [faulty, healthy]) await probe.require('the NodePort responds', () => responds(host, port))
     await probe.inject({ action: 'kill', target: 'worker-1/kube-proxy' })
-    await probe.write('DELETE', `${pods}/web`)
+    await probe.request('DELETE', `${pods}/web`)
     await probe.require('the pod is gone', async () => (await probe.send('GET', `${pods}/web`)).status === 404)
     await createPod(probe, 'web', { nodeName: 'worker-2' })
     await requireReady(probe, 'web')

@@ -19,9 +19,9 @@ import {
 } from './objects.js'
 
 const node = '/api/v1/nodes/worker-1'
-const cordonOther = (probe: Probes, unschedulable: boolean) => probe.write('PATCH', '/api/v1/nodes/worker-2', { spec: { unschedulable } })
+const cordonOther = (probe: Probes, unschedulable: boolean) => probe.request('PATCH', '/api/v1/nodes/worker-2', { spec: { unschedulable } })
 const createService = (probe: Probes, app: string) =>
-  probe.write('POST', `${inDefault}/services`, { ...named(app), spec: { selector: { app }, ports: [{ port: 80 }] } })
+  probe.request('POST', `${inDefault}/services`, { ...named(app), spec: { selector: { app }, ports: [{ port: 80 }] } })
 
 async function endpointsOf(probe: Probes, service: string) {
   const slices = await probe.list(
@@ -44,7 +44,7 @@ const ofKubelet = actions.map(
     nodes: 2,
     async run(probe) {
       await cordonOther(probe, true)
-      await probe.write('POST', `${inApps}/deployments`, workloadOf(probe, 'web', {}, toleratesFor(5)))
+      await probe.request('POST', `${inApps}/deployments`, workloadOf(probe, 'web', {}, toleratesFor(5)))
       await createPod(probe, 'patient', { nodeName: 'worker-1', ...toleratesAll })
       await createService(probe, 'web')
       for (const app of ['web', 'patient']) await requireReady(probe, app)
@@ -104,12 +104,12 @@ const workloads: Experiment = {
       return Object.fromEntries(fields.map(field => [field, status[field] ?? 0]))
     }
     await cordonOther(probe, true)
-    await probe.write('POST', `${inApps}/statefulsets`, workloadOf(probe, 'db', {}, toleration))
-    await probe.write('POST', `${inApps}/daemonsets`, workloadOf(probe, 'agent'))
-    await probe.write('POST', '/apis/batch/v1/namespaces/default/jobs', job)
-    await probe.write('POST', `${inApps}/replicasets`, workloadOf(probe, 'guarded'))
+    await probe.request('POST', `${inApps}/statefulsets`, workloadOf(probe, 'db', {}, toleration))
+    await probe.request('POST', `${inApps}/daemonsets`, workloadOf(probe, 'agent'))
+    await probe.request('POST', '/apis/batch/v1/namespaces/default/jobs', job)
+    await probe.request('POST', `${inApps}/replicasets`, workloadOf(probe, 'guarded'))
     const budget = { ...named('guarded'), spec: { minAvailable: 1, selector: { matchLabels: { app: 'guarded' } } } }
-    await probe.write('POST', '/apis/policy/v1/namespaces/default/poddisruptionbudgets', budget)
+    await probe.request('POST', '/apis/policy/v1/namespaces/default/poddisruptionbudgets', budget)
     for (const app of ['db', 'batch', 'guarded']) await requireReady(probe, app)
     await requireReady(probe, 'agent', 2)
     await cordonOther(probe, false)
@@ -136,7 +136,7 @@ const workloads: Experiment = {
     })
     probe.record('an eviction under a budget', [eviction.status, eviction.body.message])
     const { taints } = (await probe.get(node)).spec
-    await probe.write('PATCH', node, { spec: { taints: [...taints, { key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }] } })
+    await probe.request('PATCH', node, { spec: { taints: [...taints, { key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }] } })
     probe.mark()
     // The pod garbage collector runs every 20 s.
     const moved = await probe.when(async () => (await probe.get(`${pods}/db-0`))?.spec.nodeName === 'worker-2', 25)
@@ -169,8 +169,8 @@ const deletedNode: Experiment = {
     await requireReady(probe, 'web')
     const watch = await probe.watch(`${pods}?watch=1`)
     await probe.inject({ action: 'kill', target: 'worker-1/kubelet' })
-    await probe.write('DELETE', node)
-    await probe.write('PATCH', `${inDefault}/services/web`, { metadata: { labels: { synced: 'again' } } })
+    await probe.request('DELETE', node)
+    await probe.request('PATCH', `${inDefault}/services/web`, { metadata: { labels: { synced: 'again' } } })
     await probe.at(8)
     probe.record('its endpoints', {
       endpoints: await endpointsOf(probe, 'web'),
@@ -191,14 +191,14 @@ const changedWhileDown: Experiment = {
   name: 'kubelet, restart after changes',
   nodes: 1,
   async run(probe) {
-    const setLabel = (value: string | null) => probe.write('PATCH', node, { metadata: { labels: { disk: value } } })
+    const setLabel = (value: string | null) => probe.request('PATCH', node, { metadata: { labels: { disk: value } } })
     await setLabel('fast')
     await createPod(probe, 'picky', { nodeSelector: { disk: 'fast' } })
     await createPod(probe, 'deleted')
     for (const app of ['picky', 'deleted']) await requireReady(probe, app)
     await probe.inject({ action: 'kill', target: 'worker-1/kubelet' })
     await setLabel(null)
-    await probe.write('DELETE', `${pods}/deleted`)
+    await probe.request('DELETE', `${pods}/deleted`)
     await createPod(probe, 'added')
     const events = await probe.watch(
       `/api/v1/events?watch=1&fieldSelector=involvedObject.kind%3DNode&resourceVersion=${(await probe.get(pods)).metadata.resourceVersion}`

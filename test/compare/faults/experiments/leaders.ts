@@ -61,9 +61,9 @@ const overwritten: Experiment = {
   nodes: 0,
   async run(probe) {
     const isBound = (name: string) => async () => (await probe.get(`${pods}/${name}`)).spec.nodeName !== undefined
-    const create = (name: string) => probe.write('POST', pods, { metadata: { name }, spec: podSpecOf(probe, toleratesAll) })
+    const create = (name: string) => probe.request('POST', pods, { metadata: { name }, spec: podSpecOf(probe, toleratesAll) })
     await createNode(probe, 'plain')
-    await probe.write('PATCH', leasePath('scheduler'), { spec: { holderIdentity: 'intruder', leaseDurationSeconds: 30 } })
+    await probe.request('PATCH', leasePath('scheduler'), { spec: { holderIdentity: 'intruder', leaseDurationSeconds: 30 } })
     probe.mark()
     await probe.at(5)
     await create('early')
@@ -78,13 +78,15 @@ const deposed: Experiment = {
   name: 'controller-manager, long pause',
   nodes: 0,
   async run(probe) {
+    await probe.request('POST', `${inApps}/replicasets`, workloadOf(probe, 'before'))
+    await probe.require('its pod exists', async () => (await podsOf(probe, 'before')).length === 1)
     await probe.inject({ action: 'pause', target: 'control-0/controller-manager' })
     await probe.require('the standby leads', async () => machineOfHolder(await probe.get(leasePath('controller-manager'))) === 'control-1')
     await probe.plane.sleep(8)
     const watch = await probe.watch(`${pods}?watch=1`)
     const created = (app: string) =>
       watch.events.filter(({ type, object }) => type === 'ADDED' && object.metadata.labels.app === app).length
-    const create = (name: string) => probe.write('POST', `${inApps}/replicasets`, workloadOf(probe, name, { replicas: 3 }))
+    const create = (name: string) => probe.request('POST', `${inApps}/replicasets`, workloadOf(probe, name, { replicas: 3 }))
     await probe.heal()
     await probe.at(2)
     await create('early')

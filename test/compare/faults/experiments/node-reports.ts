@@ -6,15 +6,16 @@ import { createNodes, evicts, nodeOf } from './zones.js'
 
 const attachments = '/apis/storage.k8s.io/v1/volumeattachments'
 const readyCondition = (status: string) => ({ conditions: [{ type: 'Ready', status }] })
-export const reportNode = (probe: Probes, name: string, status: object) => probe.write('PATCH', `/api/v1/nodes/${name}/status`, { status })
+export const reportNode = (probe: Probes, name: string, status: object) =>
+  probe.request('PATCH', `/api/v1/nodes/${name}/status`, { status })
 export const setTaints = (probe: Probes, name: string, taints: object[]) =>
-  probe.write('PATCH', `/api/v1/nodes/${name}`, { spec: { taints } })
+  probe.request('PATCH', `/api/v1/nodes/${name}`, { spec: { taints } })
 export const requireUntainted = (probe: Probes, name: string) =>
   probe.require(`${name} has no taints`, async () => taintsOf(await nodeOf(probe, name)).length === 0)
 
 export async function runPodOn(probe: Probes, name: string, nodeName: string, spec = {}): Promise<void> {
   await createPod(probe, name, { nodeName, ...spec })
-  await probe.write('PATCH', `${pods}/${name}/status`, { status: { phase: 'Running', ...readyCondition('True') } })
+  await probe.request('PATCH', `${pods}/${name}/status`, { status: { phase: 'Running', ...readyCondition('True') } })
 }
 
 const notReady: Experiment = {
@@ -30,7 +31,7 @@ const notReady: Experiment = {
     await probe.when(async () => evicts(await nodeOf(probe, 'sick')), 20)
     await probe.at(12)
     probe.record('taints and pods', { taints: taintsOf(await nodeOf(probe, 'sick')), isReady: isReady(await probe.get(`${pods}/web`)) })
-    await probe.write('DELETE', `${pods}/web`, { gracePeriodSeconds: 0 })
+    await probe.request('DELETE', `${pods}/web`, { gracePeriodSeconds: 0 })
     await probe.plane.sleep(2)
     const events = await probe.list(`${inDefault}/events?fieldSelector=reason%3DTaintManagerEviction`)
     probe.record(
@@ -65,16 +66,16 @@ const swappedTaint: Experiment = {
 export async function attachVolume(probe: Probes): Promise<void> {
   const storage = { storage: '1Gi' }
   const shared = { accessModes: ['ReadWriteOnce'], storageClassName: '' }
-  await probe.write('POST', '/apis/storage.k8s.io/v1/csidrivers', { ...named('example.com'), spec: { attachRequired: true } })
+  await probe.request('POST', '/apis/storage.k8s.io/v1/csidrivers', { ...named('example.com'), spec: { attachRequired: true } })
   await createNode(probe, 'holder')
-  await probe.write('PATCH', '/api/v1/nodes/holder', {
+  await probe.request('PATCH', '/api/v1/nodes/holder', {
     metadata: { annotations: { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true' } }
   })
-  await probe.write('POST', '/api/v1/persistentvolumes', {
+  await probe.request('POST', '/api/v1/persistentvolumes', {
     ...named('disk'),
     spec: { ...shared, capacity: storage, csi: { driver: 'example.com', volumeHandle: 'disk' } }
   })
-  await probe.write('POST', `${inDefault}/persistentvolumeclaims`, {
+  await probe.request('POST', `${inDefault}/persistentvolumeclaims`, {
     ...named('data'),
     spec: { ...shared, volumeName: 'disk', resources: { requests: storage } }
   })
@@ -85,7 +86,7 @@ export async function attachVolume(probe: Probes): Promise<void> {
   await runPodOn(probe, 'db', 'holder', { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] })
   await probe.require('an attachment exists', async () => (await probe.list(attachments)).length === 1)
   const [{ metadata }] = await probe.list(attachments)
-  await probe.write('PATCH', `${attachments}/${metadata.name}/status`, { status: { attached: true } })
+  await probe.request('PATCH', `${attachments}/${metadata.name}/status`, { status: { attached: true } })
   await probe.require('the Node lists it', async () => (await nodeOf(probe, 'holder')).status.volumesAttached?.length === 1)
   await reportNode(probe, 'holder', { volumesInUse: ['kubernetes.io/csi/example.com^disk'] })
   await probe.plane.sleep(1)
@@ -99,7 +100,7 @@ const volume: Experiment = {
   nodes: 0,
   async run(probe) {
     await attachVolume(probe)
-    await probe.write('DELETE', `${pods}/db`, { gracePeriodSeconds: 0 })
+    await probe.request('DELETE', `${pods}/db`, { gracePeriodSeconds: 0 })
     probe.mark()
     probe.record('it is detached after a forced deletion', await whenDetached(probe, 10))
     await setTaints(probe, 'holder', [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }])
@@ -112,7 +113,7 @@ const neverReports: Experiment = {
   name: 'node never reports',
   nodes: 0,
   async run(probe) {
-    await probe.write('POST', '/api/v1/nodes', named('mute'))
+    await probe.request('POST', '/api/v1/nodes', named('mute'))
     probe.mark()
     const marked = await probe.when(async () => (await nodeOf(probe, 'mute')).status.conditions, 90)
     await probe.plane.sleep(7)

@@ -22,7 +22,7 @@ export const named = (name: string) => ({ metadata: { name } })
 /** The simulator has no certificates, so it lacks the ConfigMap with the root CA. */
 export const namesOf = ({ items }): string[] => items.map(({ metadata }) => metadata.name).filter(name => name !== 'kube-root-ca.crt')
 
-export const createConfigMap = (probe: Probes, name: string, server = 1) => probe.write('POST', configMaps, named(name), server)
+export const createConfigMap = (probe: Probes, name: string, server = 1) => probe.request('POST', configMaps, named(name), server)
 
 export const podSpecOf = (probe: Probes, spec = {}) => ({ containers: [{ name: 'web', image: probe.plane.webImage }], ...spec })
 
@@ -38,7 +38,7 @@ export const workloadOf = (probe: Probes, name: string, spec = {}, podSpec = {})
 export const podsOf = (probe: Probes, app: string) => probe.list(`${pods}?labelSelector=app%3D${app}`)
 
 export const createPod = (probe: Probes, name: string, spec = {}) =>
-  probe.write('POST', pods, { metadata: { name, labels: { app: name } }, spec: podSpecOf(probe, spec) })
+  probe.request('POST', pods, { metadata: { name, labels: { app: name } }, spec: podSpecOf(probe, spec) })
 
 export const requireReady = (probe: Probes, app: string, count = 1) =>
   probe.require(`${app} is ready`, async () => (await podsOf(probe, app)).filter(isReady).length >= count)
@@ -58,7 +58,7 @@ export const toleratesFor = (tolerationSeconds: number) => ({
 export function createNode(probe: Probes, name: string, labels = {}) {
   const capacity = { cpu: '4', memory: '8Gi', pods: '110' }
   const status = { capacity, conditions: [{ type: 'Ready', status: 'True' }] }
-  return probe.write('POST', '/api/v1/nodes', { metadata: { name, labels }, status })
+  return probe.request('POST', '/api/v1/nodes', { metadata: { name, labels }, status })
 }
 
 export const holdersOf = (probe: Probes, server = 1): Promise<string[]> =>

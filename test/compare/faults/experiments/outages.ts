@@ -50,13 +50,13 @@ const noManager: Experiment = {
   nodes: 0,
   async run(probe) {
     const namespaces = '/api/v1/namespaces'
-    await probe.write('POST', namespaces, named('old'))
-    await probe.write('POST', `${inApps}/replicasets`, workloadOf(probe, 'web'))
+    await probe.request('POST', namespaces, named('old'))
+    await probe.request('POST', `${inApps}/replicasets`, workloadOf(probe, 'web'))
     await probe.require('the pod exists', async () => (await podsOf(probe, 'web')).length === 1)
     await killBoth(probe, 'controller-manager')
-    await probe.write('DELETE', `${namespaces}/old`)
-    await probe.write('DELETE', `${inApps}/replicasets/web`)
-    await probe.write('POST', namespaces, named('new'))
+    await probe.request('DELETE', `${namespaces}/old`)
+    await probe.request('DELETE', `${inApps}/replicasets/web`)
+    await probe.request('POST', namespaces, named('new'))
     const created = await probe.send('POST', `${namespaces}/new/pods`, { ...named('web'), spec: podSpecOf(probe) }, { timeoutS: 10 })
     probe.record('a pod in a new namespace', [created.status, created.body.message])
     await probe.at(10)
@@ -137,8 +137,8 @@ const deletedLease: Experiment = {
   nodes: 0,
   async run(probe) {
     await probe.inject({ action: 'kill', target: 'control-1/scheduler' })
-    const before = await probe.write('GET', leasePath('scheduler'))
-    await probe.write('DELETE', leasePath('scheduler'))
+    const before = await probe.request('GET', leasePath('scheduler'))
+    await probe.request('DELETE', leasePath('scheduler'))
     probe.mark()
     const recreated = await probe.when(() => probe.get(leasePath('scheduler')), 30)
     const { spec } = await probe.get(leasePath('scheduler'))
@@ -156,7 +156,7 @@ const pagination: Experiment = {
   async run(probe) {
     for (const name of ['a', 'b', 'c']) await createConfigMap(probe, name)
     const { metadata } = await probe.get(`${configMaps}?limit=1`)
-    await probe.write('DELETE', `${configMaps}/b`)
+    await probe.request('DELETE', `${configMaps}/b`)
     await killBoth(probe, 'apiserver')
     await probe.heal()
     await probe.require('the server is ready', async () => (await probe.send('GET', '/readyz')).status === 200)
@@ -172,7 +172,7 @@ const missedSchedules: Experiment = {
     const inBatch = '/apis/batch/v1/namespaces/default'
     const template = { spec: podSpecOf(probe, { restartPolicy: 'Never' }) }
     await killBoth(probe, 'controller-manager')
-    await probe.write('POST', `${inBatch}/cronjobs`, {
+    await probe.request('POST', `${inBatch}/cronjobs`, {
       ...named('tick'),
       spec: { schedule: '* * * * *', jobTemplate: { spec: { template } } }
     })

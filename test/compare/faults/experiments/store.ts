@@ -118,10 +118,11 @@ const slowLeader: Experiment = {
   nodes: 0,
   async run(probe) {
     await probe.inject({ action: 'slow-disk', target: 'control-2/store', delayMs: 4000 })
-    const [change, writes] = await Promise.all([whenLeaderChanges(probe, 20), writeSteadily(probe, 10)])
-    probe.record('another member leads', change)
+    const writes = await writeSteadily(probe, 10)
     await probe.heal()
     probe.record('lost writes', await countLost(probe, writes))
+    await probe.at(5)
+    probe.record('another member leads', (await probe.plane.storeLeader()) !== 'control-2')
   }
 }
 
@@ -199,9 +200,9 @@ const restore: Experiment = {
   async run(probe) {
     const saved = await createConfigMap(probe, 'saved')
     const restoreBackup = await probe.plane.backUp()
-    await probe.write('DELETE', `${configMaps}/saved`)
+    await probe.request('DELETE', `${configMaps}/saved`)
     let last = await createConfigMap(probe, 'unsaved')
-    for (let count = 0; count < 400; count++) last = await probe.write('PATCH', `${configMaps}/unsaved`, { data: { count: `${count}` } })
+    for (let count = 0; count < 400; count++) last = await probe.request('PATCH', `${configMaps}/unsaved`, { data: { count: `${count}` } })
     const watch = await probe.watch(`${configMaps}?watch=1&resourceVersion=${last.metadata.resourceVersion}`)
     await restoreBackup()
     probe.record('an open watch', { how: watch.end.how, events: summariesOf(watch) })

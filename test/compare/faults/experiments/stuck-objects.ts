@@ -10,21 +10,21 @@ const waiting: Experiment = {
   nodes: 2,
   async run(probe) {
     const doomed = '/api/v1/namespaces/doomed'
-    const cordonOther = (unschedulable: boolean) => probe.write('PATCH', '/api/v1/nodes/worker-2', { spec: { unschedulable } })
+    const cordonOther = (unschedulable: boolean) => probe.request('PATCH', '/api/v1/nodes/worker-2', { spec: { unschedulable } })
     await cordonOther(true)
-    await probe.write('POST', '/api/v1/namespaces', named('doomed'))
+    await probe.request('POST', '/api/v1/namespaces', named('doomed'))
     await probe.require('the namespace is set up', () => probe.get(`${doomed}/serviceaccounts/default`))
-    await probe.write('POST', `${doomed}/pods`, { ...named('web'), spec: podSpecOf(probe, { terminationGracePeriodSeconds: 2 }) })
-    await probe.write('POST', `${inApps}/deployments`, workloadOf(probe, 'single', { strategy: { type: 'Recreate' } }))
-    await probe.write('POST', `${inApps}/statefulsets`, workloadOf(probe, 'db'))
-    await probe.write('POST', `${inApps}/replicasets`, workloadOf(probe, 'guarded'))
+    await probe.request('POST', `${doomed}/pods`, { ...named('web'), spec: podSpecOf(probe, { terminationGracePeriodSeconds: 2 }) })
+    await probe.request('POST', `${inApps}/deployments`, workloadOf(probe, 'single', { strategy: { type: 'Recreate' } }))
+    await probe.request('POST', `${inApps}/statefulsets`, workloadOf(probe, 'db'))
+    await probe.request('POST', `${inApps}/replicasets`, workloadOf(probe, 'guarded'))
     const spec = { minAvailable: 1, unhealthyPodEvictionPolicy: 'AlwaysAllow', selector: { matchLabels: { app: 'guarded' } } }
-    await probe.write('POST', '/apis/policy/v1/namespaces/default/poddisruptionbudgets', { ...named('guarded'), spec })
+    await probe.request('POST', '/apis/policy/v1/namespaces/default/poddisruptionbudgets', { ...named('guarded'), spec })
     for (const app of ['single', 'db', 'guarded']) await requireReady(probe, app)
     await probe.inject({ action: 'kill', target: 'worker-1/kubelet' })
-    await probe.write('DELETE', doomed)
-    await probe.write('PATCH', `${inApps}/deployments/single`, { spec: { template: { metadata: { annotations: { version: '2' } } } } })
-    await probe.require('its pods are not ready', async () => !isReady(await probe.write('GET', `${pods}/db-0`)))
+    await probe.request('DELETE', doomed)
+    await probe.request('PATCH', `${inApps}/deployments/single`, { spec: { template: { metadata: { annotations: { version: '2' } } } } })
+    await probe.require('its pods are not ready', async () => !isReady(await probe.request('GET', `${pods}/db-0`)))
     await cordonOther(false)
     await probe.plane.sleep(3)
     const { conditions } = (await probe.get(doomed)).status
@@ -47,7 +47,7 @@ const waiting: Experiment = {
       eviction.status,
       conditionOf(await probe.get(`${pods}/${metadata.name}`), 'DisruptionTarget')?.reason
     ])
-    await probe.write('DELETE', `${pods}/db-0`, { gracePeriodSeconds: 0 })
+    await probe.request('DELETE', `${pods}/db-0`, { gracePeriodSeconds: 0 })
     probe.mark()
     probe.record(
       'a forced deletion moves a StatefulSet',
@@ -83,14 +83,14 @@ const deletedObjects: Experiment = {
     await createPod(probe, 'web')
     await requireReady(probe, 'web')
     await probe.require('the Lease exists', () => probe.get(lease))
-    await probe.write('DELETE', lease)
+    await probe.request('DELETE', lease)
     probe.mark()
     await probe.at(12)
     probe.record(
       'its deleted Lease is created again',
       (await probe.get(lease))?.metadata.ownerReferences.map(({ kind, name }) => `${kind}/${name}`) ?? 'never'
     )
-    await probe.write('DELETE', node)
+    await probe.request('DELETE', node)
     probe.mark()
     const gone = await probe.when(async () => (await probe.send('GET', `${inDefault}/pods/web`)).status === 404, 90)
     probe.record('its pod and Node', { gone, node: (await probe.send('GET', node)).status })

@@ -28,12 +28,12 @@ export async function addDeadWebhook(probe: Probes, group: string, resource: str
     clientConfig: { service: { namespace: 'default', name: 'missing' } },
     rules: [{ apiGroups: [group], apiVersions: ['v1'], resources: [resource], operations: [operation] }]
   }
-  await probe.write('POST', configurations, { ...named('dead'), webhooks: [webhook] })
+  await probe.request('POST', configurations, { ...named('dead'), webhooks: [webhook] })
   probe.mark()
 }
 
 export async function removeDeadWebhook(probe: Probes): Promise<void> {
-  await probe.write('DELETE', `${configurations}/dead`)
+  await probe.request('DELETE', `${configurations}/dead`)
   probe.mark()
 }
 
@@ -45,7 +45,7 @@ const onLeases: Experiment = {
     const hasPods = async () => (await podsOf(probe, 'web')).length > 0
     await addDeadWebhook(probe, 'coordination.k8s.io', 'leases', 'UPDATE')
     await probe.at(16)
-    await probe.write('POST', `${inApps}/replicasets`, workloadOf(probe, 'web'))
+    await probe.request('POST', `${inApps}/replicasets`, workloadOf(probe, 'web'))
     probe.record('a ReplicaSet gets pods', await probe.when(hasPods, 35))
     await removeDeadWebhook(probe)
     const isRecovered = (await probe.when(hasPods, 30)) !== 'never'
@@ -61,7 +61,7 @@ const onPods: Experiment = {
     const replicaSets = '/apis/apps/v1/namespaces/kube-system/replicasets'
     await addDeadWebhook(probe, '', 'pods', 'CREATE')
     await probe.at(2)
-    await probe.write('POST', replicaSets, workloadOf(probe, 'web'))
+    await probe.request('POST', replicaSets, workloadOf(probe, 'web'))
     await probe.at(6)
     const replicaSet = await probe.get(`${replicaSets}/web`)
     probe.record('a ReplicaSet in kube-system', {
@@ -99,7 +99,7 @@ const onBindings: Experiment = {
     await addDeadWebhook(probe, '', 'pods/binding', 'CREATE')
     await probe.at(2)
     await createPod(probe, 'web', toleratesAll)
-    await probe.at(11)
+    await probe.at(14) // This is between two of the scheduler's attempts.
     const { status, reason } = conditionOf(await probe.get(`${pods}/web`), 'PodScheduled') ?? {}
     probe.record('a new pod', { status, reason, events: await probe.reasonsOf('web') })
     await removeDeadWebhook(probe)

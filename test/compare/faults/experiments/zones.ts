@@ -14,7 +14,7 @@ const timeOf = (seconds: number): string => new Date(epochMs + seconds * 1000).t
 export async function createNodes(probe: Probes, zone: string, names: string[], labels = {}): Promise<void> {
   for (const name of names) {
     await createNode(probe, name, { 'topology.kubernetes.io/zone': zone, ...labels })
-    await probe.write('POST', leases, { ...named(name), spec: { holderIdentity: name, renewTime: timeOf(probe.plane.nowS()) } })
+    await probe.request('POST', leases, { ...named(name), spec: { holderIdentity: name, renewTime: timeOf(probe.plane.nowS()) } })
   }
 }
 
@@ -22,7 +22,7 @@ export async function createNodes(probe: Probes, zone: string, names: string[], 
 export async function sendHeartbeats(probe: Probes, skews: Record<string, number>, untilS: number): Promise<void> {
   for (; probe.elapsedS < untilS; await probe.plane.sleep(heartbeatS))
     for (const [name, skewS] of Object.entries(skews))
-      await probe.write('PATCH', `${leases}/${name}`, { spec: { renewTime: timeOf(probe.plane.nowS() + skewS) } })
+      await probe.request('PATCH', `${leases}/${name}`, { spec: { renewTime: timeOf(probe.plane.nowS() + skewS) } })
 }
 
 const zones: Experiment = {

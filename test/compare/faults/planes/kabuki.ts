@@ -33,12 +33,15 @@ export async function placeLeaders(plane: Plane): Promise<void> {
     await plane.sleep(2)
     return false
   })
-  for (const role of ['controller-manager', 'scheduler']) {
-    const leader = async () => machineOfHolder(await read(plane, leasePath(role)))
-    await waitUntil(plane, `a ${role} leads`, leader)
-    if ((await leader()) === 'control-0') continue
-    await plane.inject({ action: 'kill', target: `control-1/${role}` })
-    await waitUntil(plane, `control-0/${role} leads`, async () => (await leader()) === 'control-0')
-    await plane.heal()
-  }
+  await Promise.all(['controller-manager', 'scheduler'].map(role => moveLease(plane, role)))
+  await plane.heal()
+}
+
+async function moveLease(plane: Plane, role: string): Promise<void> {
+  const leader = async () => machineOfHolder(await read(plane, leasePath(role)))
+  await waitUntil(plane, `a ${role} leads`, leader)
+  if ((await leader()) === 'control-0') return
+  await plane.inject({ action: 'kill', target: `control-1/${role}` })
+  await plane.send({ method: 'DELETE', path: leasePath(role), server: 0, timeoutS: 5 }) // This saves waiting for its expiry.
+  await waitUntil(plane, `control-0/${role} leads`, async () => (await leader()) === 'control-0')
 }
