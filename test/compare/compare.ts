@@ -46,7 +46,6 @@ async function run(): Promise<boolean> {
     await compareRandomObjects(await onBoth([real, ours], Server.of), report, randomOptions)
     return report.finish(false)
   }
-  if (values.only === 'faults') return compareFaults([])
   const only = values.only?.split(',')
   const select = <S>(group: string, scenarios: readonly Scenario<S>[]) =>
     scenarios.filter(({ name }) => only === undefined || only.some(word => word === group || name.startsWith(word)))
