@@ -22,12 +22,20 @@ function ensureGuest(): string {
   return ensureCacheFolder(`systemd-guest-${version}`, folder => execFileSync(guestScript, ['build', folder], { stdio: 'pipe' }))
 }
 
+/** Some builds of Node, such as conda-forge's, load libraries from the folder `lib` beside their `bin`. */
+function copyNode(job: string): void {
+  fs.copyFileSync(process.execPath, path.join(job, 'bin/node'))
+  const { sharedObjects } = process.report.getReport()
+  const ownLibraries = sharedObjects.filter(file => file.startsWith(`${path.dirname(process.execPath)}/../lib/`))
+  for (const file of ownLibraries) fs.cpSync(file, path.join(job, 'lib', path.basename(file)), { dereference: true })
+}
+
 function prepareJob(): string {
   const job = ensureWorkspace()
   execFileSync('tar', ['-xzf', 'kabuki.tgz'], { cwd: job })
   const { bin } = JSON.parse(fs.readFileSync('package.json', 'utf8'))
   fs.symlinkSync(path.join('../package', bin.kabuki), path.join(job, 'bin/kabuki'))
-  fs.copyFileSync(process.execPath, path.join(job, 'bin/node'))
+  copyNode(job)
   fs.copyFileSync(jobScript, path.join(job, 'job.sh'))
   return job
 }
