@@ -74,7 +74,9 @@ const ofKubelet = actions.map(
       )
       await probe.heal()
       const ready = await probe.when(async () => isReady(await probe.get(node)), 60)
-      if (action !== 'restart') probe.record('the Node returns', ready)
+      // A partition ends at any point in the kubelet's period of 10 s, so all shorter delays are equal.
+      const returned = action === 'partition' && ready !== 'never' ? { seconds: Math.max(ready.seconds, 10) } : ready
+      if (action !== 'restart') probe.record('the Node returns', returned)
       probe.mark()
       const [untainted, gone, readyAgain] = await Promise.all([
         probe.when(async () => taintsOf(await probe.get(node)).length === 0, 30),
