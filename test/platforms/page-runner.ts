@@ -18,7 +18,8 @@ interface Block {
 const repeatsEarlierBlock = /--mended|lock-mended|sim counter|^for seed/m
 
 const quickStart = 'docs/getting-started/quick-start.md'
-const linuxGuides = ['run-real-images.md', 'use-several-machines.md']
+/** These need programs that the emulated systems lack: runc, Prometheus and a kubelet. */
+const linuxGuides = ['run-real-images.md', 'test-your-alerts.md', 'use-several-machines.md']
 const guides = readdirSync('docs/guides').filter(name => !linuxGuides.includes(name))
 const portablePages: readonly string[] = ['README.md', quickStart, ...guides.map(name => `docs/guides/${name}`)]
 
@@ -54,7 +55,7 @@ function blocksOf(name: string, page: string): readonly Block[] {
     return [
       { line: 1, lines: ['npx kabuki demo'], shown: [{ lines: ['…recovered…'] }] },
       ...find(/node --test [^`]+/g, undefined, '… pass 1'),
-      ...find(/^npx kabuki chaos kill .*/gm, kill => `npx kabuki up --detach; ${kill}; npx kabuki down`, '…becomes leader…')
+      ...find(/kabuki chaos kill store[^`]+/g, kill => `npx kabuki up --detach; npx ${kill}; npx kabuki down`, '…becomes leader…')
     ]
   if (name !== quickStart) return blocks
   return [
