@@ -77,7 +77,11 @@ t.test("a chart's finding can be repeated and accepted, and a new one still fail
   const folder = t.testdir({ chart, 'more.yaml': 'names: [web, api]' })
   const args = 'chaos run chart -n shop --scenarios pod-dies'.split(' ')
   const first = kabuki(folder, [...args, '--write-accept', 'known', '--verbose'])
-  t.match(first, { status: 1, stderr: /^running helm template shop chart /, stdout: /\nFAILED: 1 of 1 scenario with 1 finding after .*\n$/ })
+  t.match(first, {
+    status: 1,
+    stderr: /^running helm template shop chart /,
+    stdout: /\nFAILED: 1 of 1 scenario with 1 finding after .*\n$/
+  })
   t.match(first.stdout, 'replay   kabuki chaos run chart -n shop --verbose --scenarios pod-dies\n')
   t.equal(kabuki(folder, [...args, '--accept', 'known', '--junit', 'junit.xml']).status, 0)
   t.match(readFileSync(join(folder, 'junit.xml'), 'utf8'), /failures="0".*skipped="1"/)
