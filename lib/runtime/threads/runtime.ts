@@ -167,6 +167,8 @@ export class Runtime implements ThreadDirectory {
     const target = this.where.of(ownerOf(address))
     const caller = this.where.thread(from)
     if (target === undefined || caller === undefined || target.reason !== undefined) return null
+    // The caller may have exited since it asked. A link to it would never close, and so would never report its exit.
+    if (caller.ending) return null
     if (target !== caller && !caller.links.has(target.ordinal)) linkThreads(caller, target)
     return target.ordinal
   }

@@ -64,6 +64,28 @@ async function startAndMonitor(h: HostHarness, actor: string): Promise<void> {
   await playAndFlush(h, a, b, { do: 'monitor', actor: b })
 }
 
+function blockMainThread(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
+}
+
+test('a parent learns of a child that is killed before the main thread has linked the two', async (t, h) => {
+  await h.start(a)
+  const init = [
+    { do: 'monitor', actor: a },
+    { do: 'log', text: 'started' }
+  ]
+  void h.ask(a, 'play', [{ do: 'spawn', name: b, actor: 'puppet', args: { init }, thread: b }])
+  await h.until('the child has a thread', () => h.runtime.threadOf(b) !== undefined)
+  // A starved main thread reads the child's request for a link only after the child has exited.
+  const untilMs = performance.now() + timeoutMs
+  while (loggedTexts(h, b).length === 0 && performance.now() < untilMs) blockMainThread(1)
+  const killed = h.kill({ thread: b })
+  blockMainThread(300)
+  await killed
+  await h.until('the parent is notified', () => exitReasons(h, b).length > 0)
+  t.strictSame(exitReasons(h, b), ['killed'])
+})
+
 test('each thread has its own worker and reports the actors that run in it', async (t, h) => {
   await h.start(a)
   await h.start('m1/c', 'puppet', {}, a)
