@@ -5,6 +5,7 @@
 // the seed. The release check runs the command for an hour.
 
 import { spawn } from 'node:child_process'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { skipUnlessLong } from '../long.js'
@@ -63,6 +64,27 @@ async function survivesChaos(t: Test, flags: readonly string[]): Promise<void> {
   t.equal(hasOwnThreads, flags.includes('--controller-threads'))
   await cluster.end('SIGKILL') // tap removes the data directory before it runs the teardown.
 }
+
+t.test(
+  'a run without a verdict names the failed check and saves the debug files',
+  { timeout: timeoutMs, skip: skipUnlessLong },
+  async t => {
+    const folder = t.testdir({
+      'stall.cjs': 'setInterval(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1200), 3000).unref()'
+    })
+    const cluster = await TestCluster.up({ args: ['--nodes', '1', '--stores', '1'] })
+    t.teardown(() => cluster.end())
+    await cluster.kubectlOk('create', 'deployment', 'web', '--image=nginx')
+    await cluster.kubectlOk('expose', 'deployment', 'web', '--port=80')
+    await cluster.kubectlOk('rollout', 'status', 'deployment/web')
+    const probe = '--probe={ call: service/web, answered: { atMost: 0% } }'
+    const args = ['chaos', 'run', '--for=6s', '--faults=clock-jump', '--seed=1', probe, '--data-dir', cluster.dataDir, '--out', folder]
+    const { stdout } = await runNode(['--require', join(folder, 'stall.cjs'), command, ...args], {}, timeoutMs)
+    t.match(stdout, /^not counted: service\/web answers at most 0%\n {4}\S/m)
+    t.match(stdout, /^no verdict: this machine was too busy/m)
+    t.ok(existsSync(join(folder, 'seed-1')))
+  }
+)
 
 t.test('an interrupted chaos run heals its faults and deletes its namespace', { timeout: 120_000, skip: skipUnlessLong }, async t => {
   const cluster = await TestCluster.up({ dataDir: t.testdir(), args: ['--zones', 'a,b', '--node-grace', '3s'] })

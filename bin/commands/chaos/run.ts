@@ -64,7 +64,7 @@ export async function chaosRun(options: ChaosRunOptions): Promise<void> {
       acceptedIds,
       run.undecidedReason !== undefined
     )
-    if (judged.result !== 'failed') return judged
+    if (judged.result !== 'failed' && run.excused.length === 0) return judged
     const folder = path.resolve(outFolderOf(options), `seed-${seed}`)
     for (const warning of await save(folder)) printError(warning)
     return { ...judged, debugFiles: folder }
@@ -103,7 +103,7 @@ function faultCounts({ injector }: LiveRun): Record<string, number> {
 }
 
 function resultOf(run: LiveRun, judgement: Judgement, seed: number, files: readonly string[]): object {
-  const { violations, rounds, injector, stats } = run
+  const { violations, excused, rounds, injector, stats } = run
   const [generated, rejected] = [injector.attempted, injector.rejected].map(records => records.map(({ text }) => text))
   const probes = run.probers.map(({ probe, stats }) => ({ probe: probe.name, ...stats.report() }))
   const checked = { workloads: run.workloadCount, probes }
@@ -121,6 +121,7 @@ function resultOf(run: LiveRun, judgement: Judgement, seed: number, files: reado
     warnings: run.warnings,
     ...checked,
     violations,
+    excused,
     files
   }
 }
@@ -144,6 +145,8 @@ function apiLines({ stats }: LiveRun): string[] {
   ]
 }
 
+const indent = (text: string): string => text.replaceAll(/^/gm, '    ')
+
 function verdictLines(
   run: LiveRun,
   { findings, accepted, debugFiles }: Judgement & { readonly debugFiles?: string },
@@ -157,7 +160,7 @@ function verdictLines(
     : 'all faults are healed; add --check to check the API’s guarantees'
   const ending =
     undecidedReason !== undefined
-      ? [`${undecidedReason}; all faults are healed`]
+      ? [wrapText(`${undecidedReason}; all faults are healed`, 80)]
       : accepted.length > 0
         ? ['passed: there is no new finding; all faults are healed']
         : [...(workloadCount > 0 ? [recoveredLine] : []), successLine]
@@ -165,10 +168,11 @@ function verdictLines(
     ...probers.flatMap(({ probe, stats }) => formatProbeReport(probe.name, stats.report())),
     ...findings.flatMap(({ id, title, evidence, replay }) => [
       title,
-      evidence.join('\n').replaceAll(/^/gm, '    '),
+      indent(evidence.join('\n')),
       ...unwrappedFieldLines('id', id),
       ...unwrappedFieldLines('replay', replay)
     ]),
+    ...run.excused.flatMap(({ guarantee, excerpt }) => [`not counted: ${guarantee}`, indent(excerpt)]),
     ...acceptedLines(accepted),
     ...[...files, debugFiles ?? []].flat().map(file => `saved: ${file}`),
     ...run.warnings.map(warning => wrapText(warningLine(warning), 80)),

@@ -56,6 +56,8 @@ const serviceRecoveryGuarantee = 'a Service that answered before answers afterwa
 
 export class LiveRun {
   violations: { readonly guarantee: string; readonly excerpt: string }[] = []
+  /** The violations that do not count, because a failure of kabuki or its machine can explain them. */
+  excused: LiveRun['violations'] = []
   readonly stats = new ChaosRunStats()
   readonly injector: LiveFaultInjector
   probers: readonly ExperimentProber[] = []
@@ -124,9 +126,10 @@ export class LiveRun {
 
   /** Withdraws the violations that a failure of kabuki or its machine can explain. */
   excuse(disturbance: string | undefined): void {
-    if (disturbance === undefined || !this.violations.some(({ guarantee }) => this.#timed.has(guarantee))) return
+    if (disturbance === undefined) return
+    this.excused = this.violations.filter(({ guarantee }) => this.#timed.has(guarantee))
     this.violations = this.violations.filter(({ guarantee }) => !this.#timed.has(guarantee))
-    this.#disturbance = disturbance
+    if (this.excused.length > 0) this.#disturbance = disturbance
   }
 
   async #run(host: ExperimentHost): Promise<void> {
