@@ -12,12 +12,17 @@ import type { ClusterStatus } from '../lib/kubernetes/health/index.js'
 import { processCpuMs } from './process-usage.js'
 
 export const kabukiCommand = fileURLToPath(new URL('../bundle/launcher.js', import.meta.url))
-export const commandOfCheckout = (checkout: string): string => path.resolve(checkout, 'dist/bundle/kabuki.js')
 export const warmUpMs = 3_000
 const portFirst = 21_000
 const portSpan = 8_000
 const stopTimeoutMs = 10_000
 const controlTimeoutMs = 600_000 // On a busy machine, an advance of the clock can take minutes.
+
+/** Returns the command that the checkout installs. Starting its bundle directly would skip the launcher and its settings. */
+export function commandOfCheckout(checkout: string): string {
+  const { bin } = JSON.parse(fs.readFileSync(path.resolve(checkout, 'package.json'), 'utf8'))
+  return path.resolve(checkout, bin.kabuki)
+}
 
 interface UpOutput {
   readonly kubeconfig: string
