@@ -106,6 +106,9 @@ export function judgeExperiment(report: ExperimentReport, { acceptedIds, replay,
     ...(endedEarly ? [`${experimentName(report.file)}: an accepted step failed, so the later steps did not run`] : [])
   ]
   if (judgement.result === 'failed' && isDisturbed) warnings.push(`${experimentName(report.file)}: ${doubts[0]}`)
+  // For example, Redis Sentinel starts no failover for 30 s after it has stood still for 2 s.
+  if (disturbance !== undefined && report.workload?.result === 'passed')
+    warnings.push(`${experimentName(report.file)}: ${disturbance}, which can delay a failover and hide a loss of data: run it again`)
   const errors = judgement.result === 'failed' ? [] : [...report.errors, ...doubts]
   return { ...report, ...judgement, checks, warnings, errors, ...(isDisturbed && { isDisturbed }) }
 }

@@ -63,6 +63,21 @@ t.test('only a finding that is neither accepted nor explained by a disturbance f
   }
 })
 
+t.test('a data check that passes in a disturbed run warns that it may have missed a loss', async t => {
+  const kept = { result: 'passed', workload: { result: 'passed' } }
+  const lost = { checks: [check('workload')], workload: { result: 'failed', observed: [{ name: 'lost' }] } }
+  for (const [title, fields, options, expected] of [
+    ['the run passed', kept, busy, true],
+    ['only another check failed', { ...single, workload: kept.workload }, busy, true],
+    ['the machine was quiet', kept, {}, false],
+    ['data was lost', lost, busy, false],
+    ['there is no workload', { result: 'passed' }, busy, false]
+  ]) {
+    const { warnings } = judged(fields, options)
+    t.equal(/too busy.* hide a loss/.test(warnings.join()), expected, title)
+  }
+})
+
 t.test('findings with one cause are listed once, with their objects', async t => {
   t.strictSame(findingsText(judged(single).findings).split('\n'), [
     'FINDING 1  deployment/web has one-replica.',
