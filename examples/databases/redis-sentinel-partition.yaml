@@ -17,4 +17,5 @@ steps:
   - wait: { writes: 10 }
   - name: partition the primary from the other servers
     fault: { action: partition, targets: [{ podFrom: $FIND_PRIMARY }, pod/app=redis] }
-  - wait: 16s
+  # A failover takes about 5 s. On a busy machine, a Sentinel may first spend 30 s in TILT mode.
+  - wait: 45s
