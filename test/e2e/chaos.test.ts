@@ -83,6 +83,8 @@ t.test(
     t.match(stdout, /^not counted: service\/web answers at most 0%\n {4}\S/m)
     t.match(stdout, /^no verdict: this machine was too busy/m)
     t.ok(existsSync(join(folder, 'seed-1')))
+    const json = await runNode(['--require', join(folder, 'stall.cjs'), command, ...args, '-o', 'json'], {}, timeoutMs)
+    t.match(JSON.parse(json.stdout).excused, [{ guarantee: /^service\/web answers at most 0%/ }])
   }
 )
 
