@@ -1,11 +1,11 @@
 // Defines the options that decide what a cluster consists of, and their defaults.
 
-import type { ModuleImage } from '../containers/images/index.js'
 import type { ApiserverSettings, StaticToken } from '../kubernetes/apiserver/index.js'
 import { type BooleanSettings, defaultVersion, type KubernetesVersion } from '../kubernetes/feature-gates/index.js'
 import type { ProxyMode } from '../kubernetes/proxy/index.js'
 import type { UserPlugin } from '../kubernetes/scheduler/index.js'
 import type { EtcdStorageArgs } from '../store/etcd-storage/index.js'
+import type { ModuleImage } from './user-images.js'
 
 export interface ClusterConfig {
   readonly kubernetesVersion: KubernetesVersion

@@ -23,3 +23,4 @@ export { electionTimeoutRangeMs, heartbeatIntervalRangeMs, storeTimingError } fr
 export type { ActorArgsByName, ChildSpec, ClusterTopology, MachineSpec } from './topology.js'
 export { buildTopology, clusterSupervisor, dashboard, isSharedCluster, rootSupervisor, supervisorSpec } from './topology.js'
 export { type AddedController, controllerMachine } from './user-controllers.js'
+export type { ModuleImage, ProgramImage } from './user-images.js'

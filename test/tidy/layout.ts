@@ -25,7 +25,7 @@ const of = (layer: string, names: string): string[] => names.match(/\S+/g)?.map(
 
 /** The layers, from the bottom up. The rows of `layout` follow this order, so no layer imports a higher one. */
 export const layers: readonly string[] = [
-  ...['runtime', 'io', 'store', 'kubernetes', 'containers', 'topology', 'monitoring', 'faults', 'history'].map(name => `lib/${name}`),
+  ...['runtime', 'io', 'store', 'kubernetes', 'topology', 'containers', 'monitoring', 'faults', 'history'].map(name => `lib/${name}`),
   ...['manifests', 'findings', 'checkers', 'sim-command', 'chaos', 'user-actors', 'dashboard'].map(name => `lib/${name}`),
   'actors',
   ...['simulation', 'cluster', 'testing', 'explore'].map(name => `lib/${name}`),
@@ -219,6 +219,15 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/kubernetes/proxy': { imports: component },
   'lib/kubernetes/fabric': { imports: [...component, 'lib/kubernetes/proxy'] },
+  'lib/topology': {
+    imports: [...base, ...of('kubernetes', 'feature-gates names network')],
+    types: [
+      'lib/runtime/supervisor',
+      'lib/io/sockets',
+      'lib/store/etcd-storage',
+      ...of('kubernetes', 'client apiserver scheduler controllers kubelet proxy')
+    ]
+  },
 
   'lib/containers/registry': { imports: ['lib/runtime/std'] },
   'lib/containers/registry/node': { imports: ['lib/runtime/std', 'lib/io/network', 'lib/containers/registry'], node: true },
@@ -230,7 +239,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/containers/shell': { imports: ports, types: ['lib/kubernetes/kubelet'] },
   'lib/containers/directories': { imports: ['lib/runtime/std', 'lib/runtime/threads'], types: ['lib/kubernetes/kubelet'], node: true },
-  'lib/containers/host-program': { imports: ports, types: ['lib/kubernetes/kubelet'] },
+  'lib/containers/host-program': { imports: ports, types: ['lib/kubernetes/kubelet', 'lib/topology'] },
   'lib/containers/host-program/node': {
     imports: [...realPorts, ...of('containers', 'host-program directories')],
     types: ['lib/kubernetes/kubelet'],
@@ -258,7 +267,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/containers/images': {
     imports: [...component, ...of('containers', 'registry shell host-program')],
-    types: ['lib/kubernetes/kubelet']
+    types: ['lib/kubernetes/kubelet', 'lib/topology']
   },
   'lib/containers/runtime': { imports: [...component, 'lib/containers/registry'], types: ['lib/kubernetes/kubelet'] },
   'lib/containers/runtime/node': { imports: [...realPorts, ...of('containers', 'runtime directories')], node: true },
@@ -293,16 +302,6 @@ export const layout: Readonly<Record<string, Folder>> = {
     node: true
   },
 
-  'lib/topology': {
-    imports: [...base, ...of('kubernetes', 'feature-gates names network')],
-    types: [
-      'lib/runtime/supervisor',
-      'lib/io/sockets',
-      'lib/store/etcd-storage',
-      ...of('kubernetes', 'client apiserver scheduler controllers kubelet proxy'),
-      'lib/containers/images'
-    ]
-  },
   'lib/monitoring': {
     imports: [...ports, ...of('store', 'etcd member'), ...of('kubernetes', 'feature-gates object client'), 'lib/topology'],
     types: of('kubernetes', 'scheduler controllers')

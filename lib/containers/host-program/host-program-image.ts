@@ -4,17 +4,7 @@
 // `restrictedVariables`. The program itself is responsible for how it handles its arguments and other variables.
 
 import type { ContainerConfig } from '../../kubernetes/kubelet/index.js'
-
-export interface ProgramImage {
-  readonly command: readonly string[] // The command as the user typed it. It is never empty.
-  readonly cwd: string // The absolute path of the working directory.
-  /** Like a Dockerfile's ENV. It includes the PATH of the user who added the image. */
-  readonly env: Readonly<Record<string, string>>
-  /** Appends a pod's `args` to the command, whatever the command is. */
-  readonly allowArgs: boolean
-  /** Lets anybody who can create a pod, or exec into one, run any command on the host. */
-  readonly trustPods: boolean
-}
+import type { ProgramImage } from '../../topology/index.js'
 
 type RequestedContainer = Pick<ContainerConfig, 'image' | 'command' | 'args' | 'env'>
 

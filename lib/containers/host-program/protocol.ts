@@ -15,7 +15,7 @@ import type {
   VolumeFiles
 } from '../../kubernetes/kubelet/index.js'
 import type { PortKind, Stream } from '../../runtime/actor/index.js'
-import type { ProgramImage } from './host-program-image.js'
+import type { ProgramImage } from '../../topology/index.js'
 
 export const programPort: PortKind<ProgramProtocol> = { name: 'program' }
 

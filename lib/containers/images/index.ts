@@ -1,6 +1,7 @@
 // Lists the stand-in images, which are small programs that imitate real images. Each has one entry in `images`.
 
 import type { PullResult } from '../../kubernetes/kubelet/index.js'
+import type { ModuleImage } from '../../topology/index.js'
 import { formatImage, invalidImageNameMessage, parseImage, standInDigest } from '../registry/index.js'
 import { agnhost, hostnameServer, livenessServer, resourceConsumerImage, testServer, updateDemoImages } from './agnhost/agnhost.js'
 import { certManager } from './cert-manager/cert-manager.js'
@@ -19,7 +20,7 @@ import { alpine, bash, busybox, curl, debian, dnsutils, hostpathplugin, nonroot,
 import type { Image } from './stand-in-program-interface.js'
 import { stress, vishStress } from './stress.js'
 import { simulated } from './unknown/simulate-unknown-image.js'
-import { type ModuleImage, moduleImage } from './user-supplied-images.js'
+import { moduleImage } from './user-supplied-images.js'
 import { guestbookFrontend } from './web/guestbook.js'
 import { greetingImages } from './web/hello-and-echo-images.js'
 import { httpEcho } from './web/http-echo.js'
@@ -30,6 +31,7 @@ import { python } from './web/python.js'
 import { whoami } from './web/whoami.js'
 import { webhookCertgen } from './webhook-certgen.js'
 
+export type { ModuleImage } from '../../topology/index.js'
 export { parseImage } from '../registry/index.js'
 export { hasExplicitlyMissingTag } from './missing-tags.js'
 export {
@@ -46,7 +48,6 @@ export {
   type Usage,
   withoutEntrypointScript
 } from './stand-in-program-interface.js'
-export type { ModuleImage } from './user-supplied-images.js'
 
 export const images: readonly Image[] = [
   nginx,
