@@ -1,8 +1,8 @@
 // The actor catalog loads actor definitions by name, both for worker threads and for the simulator. It imports each
 // actor's module on demand, so a thread loads only the code of the actors that it runs.
 
+import type { ActorArgsByName } from '../lib/kubernetes/topology/index.js'
 import type { AnyActor } from '../lib/runtime/actor/index.js'
-import type { ActorArgsByName } from '../lib/topology/index.js'
 import type { pluginHostOf } from './plugin-host.js'
 
 // The protocols of the actors that the launcher talks to.

@@ -3,9 +3,8 @@
 //
 // The actor reads the store and the trace directly, so it keeps working while the API server or any one store member is
 // down. It sends the user's actions to the API servers and the control socket. The logic and its guarantees are in
-// lib/dashboard/live.
+// lib/tools/dashboard/live.
 
-import { type ApiEndpoint, bodyBytesMax, ClusterRecorder, DashboardServer } from '../lib/dashboard/live/index.js'
 import { controlPort } from '../lib/io/control/index.js'
 import { type HttpOwner, httpPort } from '../lib/io/http/index.js'
 import { resourcesPort } from '../lib/io/resources/index.js'
@@ -16,6 +15,7 @@ import { ApiClient, type ApiRef } from '../lib/kubernetes/client/index.js'
 import { type Actor, ask, type Context, type DeferredReply, type Flow, type Ref, sleep } from '../lib/runtime/actor/index.js'
 import type { ActionRecord } from '../lib/runtime/trace/index.js'
 import type { StoreRef } from '../lib/store/storage/index.js'
+import { type ApiEndpoint, bodyBytesMax, ClusterRecorder, DashboardServer } from '../lib/tools/dashboard/live/index.js'
 import type { ApiserverRef } from './apiserver.js'
 import type { SupervisorProtocol } from './supervisor.js'
 

@@ -1,7 +1,7 @@
 // The actor catalog of a cluster with `--metrics-port`. Its control plane actors also serve their metrics and health
 // checks. Other clusters and the simulator never load this module, so they pay nothing for those endpoints.
 
-import * as monitoring from '../lib/monitoring/index.js'
+import * as monitoring from '../lib/observability/monitoring/index.js'
 import type { AnyActor } from '../lib/runtime/actor/index.js'
 import { getOwn } from '../lib/runtime/std/index.js'
 import { load as loadPlain } from './catalog.js'

@@ -2,8 +2,16 @@
 // client outside the cluster would. It can also ask a kubelet to run a command in a pod. It runs only while probes are in use.
 //
 // Calls go through DNS and the node's own routing rules. The informers are used only to find the Service's port, to
-// choose the pod for a command, and to explain results. The logic is in lib/chaos/probe.
+// choose the pod for a command, and to explain results. The logic is in lib/tools/chaos/probe.
 
+import { clientSocketsPort } from '../lib/containers/pod-network/index.js'
+import type { RuntimeProtocol } from '../lib/containers/runtime/index.js'
+import { probeClientByte, socketsPort } from '../lib/io/sockets/index.js'
+import { ApiClient, type ApiRef, Informer, resources } from '../lib/kubernetes/client/index.js'
+import type { EndpointSlice, NetworkPolicy, Pod, Service } from '../lib/kubernetes/kinds/index.js'
+import { addressIn, nodeAddressIn } from '../lib/kubernetes/network/index.js'
+import { serviceOf } from '../lib/kubernetes/proxy/index.js'
+import { type Actor, ask, type Context, type DeferredReply, type Flow, type Ref, reject, sleep } from '../lib/runtime/actor/index.js'
 import {
   backendsOf,
   type ClientSockets,
@@ -20,15 +28,7 @@ import {
   resolveProbePort,
   type ServiceView,
   timedOutCall
-} from '../lib/chaos/probe/index.js'
-import { clientSocketsPort } from '../lib/containers/pod-network/index.js'
-import type { RuntimeProtocol } from '../lib/containers/runtime/index.js'
-import { probeClientByte, socketsPort } from '../lib/io/sockets/index.js'
-import { ApiClient, type ApiRef, Informer, resources } from '../lib/kubernetes/client/index.js'
-import type { EndpointSlice, NetworkPolicy, Pod, Service } from '../lib/kubernetes/kinds/index.js'
-import { addressIn, nodeAddressIn } from '../lib/kubernetes/network/index.js'
-import { serviceOf } from '../lib/kubernetes/proxy/index.js'
-import { type Actor, ask, type Context, type DeferredReply, type Flow, type Ref, reject, sleep } from '../lib/runtime/actor/index.js'
+} from '../lib/tools/chaos/probe/index.js'
 import type { KubeletProtocol } from './kubelet.js'
 
 interface ServiceCall {

@@ -1,5 +1,5 @@
 // The reconciler actor runs a user's controller, which `kabuki controller add` starts on its own machine and thread. It
-// watches and writes objects through the API servers. The logic is in lib/user-actors/controller.
+// watches and writes objects through the API servers. The logic is in lib/tools/user-actors/controller.
 //
 // Each controller has only one instance, so there is no leader election. After a restart, the actor lists its kinds
 // again and reconciles every object.
@@ -13,8 +13,8 @@ import {
   scopeHandlers
 } from '../lib/kubernetes/controllers/index.js'
 import { type Actor, type Clock, type JoinProtocol, machineOf } from '../lib/runtime/actor/index.js'
-import { Reconciler } from '../lib/user-actors/controller/index.js'
-import type { CompiledModule } from '../lib/user-actors/index.js'
+import { Reconciler } from '../lib/tools/user-actors/controller/index.js'
+import type { CompiledModule } from '../lib/tools/user-actors/index.js'
 
 export interface ReconcilerProtocol extends JoinProtocol {
   /** Returns whether the controller has finished the initial list of every kind that it watches. */

@@ -1,13 +1,13 @@
 // The workload-clients actor drives the client processes of an experiment's workload. It runs only while they are in use.
 //
 // It holds the other end of each process's streams, as a kubelet's HTTP port does for `kubectl exec`. It needs neither
-// the API nor the network, so it also reaches a partitioned node. The logic is in lib/chaos/clients.
+// the API nor the network, so it also reaches a partitioned node. The logic is in lib/tools/chaos/clients.
 
-import { type ClientBatch, type ClientBatchResult, ClientProcess, type SessionOpener } from '../lib/chaos/clients/index.js'
 import { containerAddress } from '../lib/containers/runtime/index.js'
 import type { HttpStreamsProtocol, SessionRef } from '../lib/io/http/index.js'
 import type { SessionResult } from '../lib/kubernetes/kubelet/index.js'
 import { type Actor, ask, type Flow, type Outcome, open, type Ref, type Source } from '../lib/runtime/actor/index.js'
+import { type ClientBatch, type ClientBatchResult, ClientProcess, type SessionOpener } from '../lib/tools/chaos/clients/index.js'
 import type { KubeletProtocol } from './kubelet.js'
 
 export interface WorkloadClientsProtocol extends Pick<HttpStreamsProtocol, 'hear' | 'say'> {

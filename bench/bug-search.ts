@@ -8,12 +8,18 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import {
+  guidedRunsPerSeedDefault,
+  guidedSearch,
+  seedPoolUrl,
+  stagedRunner,
+  systemSeedModuleUrlOf
+} from '../lib/hosts/simulator/node/index.js'
 import { SeedPool } from '../lib/runtime/threads/seed-pool.js'
-import { searchSeeds } from '../lib/sim-command/search/index.js'
-import { guidedRunsPerSeedDefault, guidedSearch, seedPoolUrl, stagedRunner, systemSeedModuleUrlOf } from '../lib/simulation/node/index.js'
-import { type LoadedSystem, loadSystem } from '../lib/user-actors/index.js'
-import { compile, importCompiled } from '../lib/user-actors/node/index.js'
-import { computeSearchBounds } from '../lib/user-actors/search/index.js'
+import { searchSeeds } from '../lib/tools/sim-command/search/index.js'
+import { type LoadedSystem, loadSystem } from '../lib/tools/user-actors/index.js'
+import { compile, importCompiled } from '../lib/tools/user-actors/node/index.js'
+import { computeSearchBounds } from '../lib/tools/user-actors/search/index.js'
 import { median } from './measurement-rounds.js'
 import { bugs } from './protocols/index.js'
 import type { Measurement, Scenario } from './scenario.js'

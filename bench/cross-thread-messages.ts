@@ -3,7 +3,7 @@
 //
 // node dist/bench/cross-thread-messages.js [--rounds N]
 
-import { ClusterRuntime } from '../lib/cluster/index.js'
+import { ClusterRuntime } from '../lib/hosts/threads/index.js'
 import type { Ref } from '../lib/runtime/actor/index.js'
 import { creditEvery, type DriverProtocol } from './cross-thread-actors.js'
 import { type BaselineRun, WireBaseline } from './cross-thread-baseline.js'

@@ -5,8 +5,15 @@
 
 import * as fs from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import type { Plan } from '../lib/explore/analysis/index.js'
-import { ClusterPool, type ExploreProgress, readWorkload, runExploration, Search, type SearchOptions } from '../lib/explore/runner/index.js'
+import type { Plan } from '../lib/testing/explore/analysis/index.js'
+import {
+  ClusterPool,
+  type ExploreProgress,
+  readWorkload,
+  runExploration,
+  Search,
+  type SearchOptions
+} from '../lib/testing/explore/runner/index.js'
 import { median } from './measurement-rounds.js'
 import { processCpuMs, residentBytes } from './process-usage.js'
 import type { Scenario } from './scenario.js'

@@ -9,7 +9,7 @@ import { credentialsOf, HttpLoad, type HttpResponse, requireSuccess } from './ht
 import { peakResidentBytes, residentBytes } from './process-usage.js'
 import type { Measurement, Scenario } from './scenario.js'
 
-/** The minimum memory with which a default cluster gets the full storage quota (see `lib/cluster/heap-limits.ts`). */
+/** The minimum memory with which a default cluster gets the full storage quota (see `lib/hosts/threads/heap-limits.ts`). */
 const requiredMemoryBytes = 11 * 2 ** 30
 const secretBytes = 200_000
 const inFlight = 4

@@ -1,7 +1,7 @@
 // The `check` benchmark measures the CPU time that the checker needs, on one core, for a large history of store
 // operations in which some responses were lost.
 
-import { checkStore, type StoreCheckInput, sampleHistory, shrinkHistory } from '../lib/checkers/index.js'
+import { checkStore, type StoreCheckInput, sampleHistory, shrinkHistory } from '../lib/tools/checkers/index.js'
 import { median } from './measurement-rounds.js'
 import type { Measurement, Scenario } from './scenario.js'
 

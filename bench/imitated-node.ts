@@ -5,7 +5,7 @@
 // watch the config maps of kube-proxy's pod, and would need that pod. It uses JSON, whereas the real programs use
 // protobuf.
 
-import { issueClientCertificate, type Pki } from '../lib/cluster/index.js'
+import { issueClientCertificate, type Pki } from '../lib/hosts/threads/index.js'
 import { HttpLoad, type HttpResponse, requireSuccess, type Watchers } from './http-load.js'
 
 const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases'

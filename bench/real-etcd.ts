@@ -5,7 +5,7 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
-import { freePort } from '../lib/cluster/index.js'
+import { freePort } from '../lib/hosts/threads/index.js'
 import { processCpuMs } from './process-usage.js'
 
 const portFirst = 31_000

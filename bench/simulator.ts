@@ -1,6 +1,7 @@
 // The `simulator` benchmark measures how fast simulated time passes on one core. It runs the workloads of `kabuki sim`
 // without faults, including their recording and checking, in the same kind of pool thread that the command uses.
 
+import { seedModuleUrlOf } from '../lib/hosts/simulator/node/index.js'
 import { SeedPool } from '../lib/runtime/threads/seed-pool.js'
 import {
   type ClusterRunConfig,
@@ -9,8 +10,7 @@ import {
   type StoreRunConfig,
   type WorkloadName,
   workloads
-} from '../lib/sim-command/workloads/index.js'
-import { seedModuleUrlOf } from '../lib/simulation/node/index.js'
+} from '../lib/tools/sim-command/workloads/index.js'
 import { median } from './measurement-rounds.js'
 import type { Measurement, Scenario } from './scenario.js'
 

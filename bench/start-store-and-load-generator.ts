@@ -3,8 +3,8 @@
 import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
-import { ClusterRuntime } from '../lib/cluster/index.js'
 import { Chaos } from '../lib/faults/threads/index.js'
+import { ClusterRuntime } from '../lib/hosts/threads/index.js'
 import { machineOf, type Ref } from '../lib/runtime/actor/index.js'
 import type { LoadProtocol, StoreLoadArgs } from './store-load.js'
 
@@ -23,7 +23,7 @@ export async function startStore(): Promise<StoreRuntime> {
   const runtime = await ClusterRuntime.start({
     dataDir,
     rosterUrl: new URL('./store-load.js', import.meta.url).href,
-    workerUrl: actor => new URL(actor === 'store' ? 'thread-store.cjs' : '../lib/cluster/worker-main.js', bundle).href
+    workerUrl: actor => new URL(actor === 'store' ? 'thread-store.cjs' : '../lib/hosts/threads/worker-main.js', bundle).href
   })
   const stop = async (): Promise<void> => {
     await runtime.stop()

@@ -6,7 +6,7 @@
 // turns, in random order. On a busy machine, compare the CPU time.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ClusterRuntime } from '../lib/cluster/index.js'
+import { ClusterRuntime } from '../lib/hosts/threads/index.js'
 import { callControl, controlSocketPath } from '../lib/io/control/node/index.js'
 import type { Ref } from '../lib/runtime/actor/index.js'
 import { startCluster } from '../lib/testing/index.js'

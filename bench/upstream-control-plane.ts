@@ -9,7 +9,7 @@ import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ensurePki, freePort, type Pki, writeKubeconfig } from '../lib/cluster/index.js'
+import { ensurePki, freePort, type Pki, writeKubeconfig } from '../lib/hosts/threads/index.js'
 import { credentialsOf, HttpLoad } from './http-load.js'
 import { processCpuMs } from './process-usage.js'
 

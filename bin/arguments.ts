@@ -1,7 +1,7 @@
 // Parsers for command-line values, and the options that many commands share. Every command loads this file, so it imports little.
 
 import { InvalidArgumentError, Option } from 'commander'
-import { dataDirDefault } from '../lib/cluster/index.js'
+import { dataDirDefault } from '../lib/hosts/threads/index.js'
 import {
   type BooleanSettings,
   defaultVersion,

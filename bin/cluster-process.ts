@@ -2,8 +2,8 @@
 // then closes the pipe that is its standard input, unless the parent has released it.
 
 import { createInterface } from 'node:readline'
-import { Cluster, ClusterStopped } from '../lib/cluster/index.js'
-import { connectToOuterProcess, isInnerProcess } from '../lib/cluster/namespaces/index.js'
+import { Cluster, ClusterStopped } from '../lib/hosts/threads/index.js'
+import { connectToOuterProcess, isInnerProcess } from '../lib/hosts/threads/namespaces/index.js'
 import { stopSignals } from '../lib/runtime/platform/index.js'
 import { timeoutCodeOf } from '../lib/runtime/std/index.js'
 import { restoreCallerEnv } from '../lib/runtime/threads/index.js'

@@ -1,8 +1,8 @@
-// Makes a killed cluster's data directory removable by its user (lib/cluster/namespaces/janitor.ts).
+// Makes a killed cluster's data directory removable by its user (lib/hosts/threads/namespaces/janitor.ts).
 
 import { existsSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { makeDirectoriesRemovable } from '../lib/cluster/namespaces/index.js'
+import { makeDirectoriesRemovable } from '../lib/hosts/threads/namespaces/index.js'
 
 const dataDir = process.argv[2] as string
 const passesMax = 20

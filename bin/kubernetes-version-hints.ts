@@ -1,6 +1,6 @@
 // Prints a hint when a client of a foreground cluster needs a later Kubernetes version. Each version is suggested only once.
 
-import type { Cluster } from '../lib/cluster/index.js'
+import type { Cluster } from '../lib/hosts/threads/index.js'
 import { versionHint } from '../lib/kubernetes/health/index.js'
 
 export function printVersionHints(cluster: Cluster, print: (text: string) => void): void {

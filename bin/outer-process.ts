@@ -1,6 +1,6 @@
 // startCluster runs this for real containers. It starts cluster-process in new namespaces and relays its traffic.
 
-import { startInnerProcess } from '../lib/cluster/namespaces/index.js'
+import { startInnerProcess } from '../lib/hosts/threads/namespaces/index.js'
 import { restoreCallerEnv } from '../lib/runtime/threads/index.js'
 import type { StartupReport } from '../lib/testing/index.js'
 import { describeError, writeError } from './output.js'

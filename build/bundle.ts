@@ -6,7 +6,7 @@ import { basename } from 'node:path'
 import { Script } from 'node:vm'
 import { type BuildOptions, build, type Metafile, type Plugin, transform } from 'esbuild'
 import { actorNames as catalog } from '../actors/catalog.js'
-import { sharedBundles } from '../lib/cluster/index.js'
+import { sharedBundles } from '../lib/hosts/threads/index.js'
 import { coldCacheName, loaderSource } from './bundles/code-cache-loader.js'
 import { lazyModules, lazyModulesPlugin } from './bundles/lazy-modules.js'
 import { bundleLibraries, externalLibrariesPlugin } from './bundles/libraries.js'
@@ -91,20 +91,20 @@ function bundleCommand(outdir: string): Promise<Metafile> {
       { in: 'actors/monitored-catalog.ts', out: 'monitored-catalog' },
       ...Object.entries(lazyModules).map(([out, file]) => ({ in: file, out })),
       // The worker entry point for programs that supply their own actor catalog.
-      { in: 'lib/cluster/worker-main.ts', out: 'worker-main' },
+      { in: 'lib/hosts/threads/worker-main.ts', out: 'worker-main' },
       ...['cluster', 'outer', 'janitor'].map(name => ({ in: `bin/${name}-process.ts`, out: `${name}-process` })),
       { in: 'lib/testing/clock/node-preload.ts', out: 'clock-preload' },
       { in: 'lib/containers/pod-network/node/tunnel-worker.ts', out: 'tunnel-worker' },
       { in: 'lib/containers/faulty-volume/node/volume-process.ts', out: 'volume-process' },
       // The worker thread for one machine of `kabuki run`.
-      { in: 'lib/user-actors/threads/system-worker.ts', out: 'system-worker' },
+      { in: 'lib/tools/user-actors/threads/system-worker.ts', out: 'system-worker' },
       // The thread pool and the seed runners of `kabuki sim`.
       { in: 'lib/runtime/threads/seed-pool.ts', out: 'seed-pool' },
-      ...['store', 'system', 'cluster', 'scenario'].map(name => ({ in: `lib/simulation/node/${name}-seed.ts`, out: `${name}-seed` }))
+      ...['store', 'system', 'cluster', 'scenario'].map(name => ({ in: `lib/hosts/simulator/node/${name}-seed.ts`, out: `${name}-seed` }))
     ],
     outdir,
     // Bypassing the index modules lets each command load only the code that it calls.
-    plugins: [...common.plugins, precompiledUpPlugin, directImportsPlugin(['bin', 'lib/faults', 'lib/user-actors/threads'])],
+    plugins: [...common.plugins, precompiledUpPlugin, directImportsPlugin(['bin', 'lib/faults', 'lib/tools/user-actors/threads'])],
     splitting: true,
     format: 'esm',
     banner: { js: requireBanner }
@@ -157,7 +157,7 @@ const entryModulesPlugin: Plugin = {
 /** The package's public entry points are CommonJS, because jest uses `require` by default and cannot load an ES module that way. */
 const publicEntryPoints = [
   { in: 'lib/index.ts', out: 'index' },
-  { in: 'lib/user-actors/entry-point/index.ts', out: 'actors' }
+  { in: 'lib/tools/user-actors/entry-point/index.ts', out: 'actors' }
 ]
 
 /** Creates all CommonJS bundles in one run of esbuild, which then parses each source file only once. */
@@ -221,7 +221,7 @@ function threadEntrySource(actors: readonly string[]): string {
   const bundled = actors.map(actor => ({ actor, name: actor.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase()) }))
   return `
     import { workerData } from 'node:worker_threads'
-    import { ports } from './lib/cluster/io-port-adapters.ts?${actors.join(',')}'
+    import { ports } from './lib/hosts/threads/io-port-adapters.ts?${actors.join(',')}'
     import { runWorker } from './lib/runtime/threads/index.js'
     ${bundled.map(({ actor, name }) => `import { ${name} } from './actors/${actor}.js'`).join('\n')}
     const own = { ${bundled.map(({ actor, name }) => `'${actor}': ${name}`).join(', ')} }

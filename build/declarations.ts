@@ -10,7 +10,7 @@ import { checkout, dist, tsc } from './paths.js'
 
 const relativeImport = /(?:from |import |import\()["'](\.[^"']+)\.js["']/g
 /** Maps each entry point to the bundle that holds its runtime exports. */
-const entryPoints = { 'lib/index': 'index.cjs', 'lib/user-actors/entry-point/index': 'actors.cjs' }
+const entryPoints = { 'lib/index': 'index.cjs', 'lib/tools/user-actors/entry-point/index': 'actors.cjs' }
 
 /** Emits declarations without checking types, which is several times as fast as `tsc -b`. Returns their folder. */
 export async function emitDeclarations(): Promise<string> {

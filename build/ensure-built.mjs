@@ -41,8 +41,8 @@ async function runBuild() {
   process.env.GOGC ??= '400'
   process.env.GOMEMLIMIT ??= '1GiB'
   const { build } = await import('esbuild')
-  // The build starts a cluster, whose code expects to be two folders below `dist`.
-  const outfile = 'dist/cache/build/build.js'
+  // The build starts a cluster, whose code expects to be three folders below `dist`.
+  const outfile = 'dist/cache/build/bundled/build.js'
   await build({ entryPoints: ['build/build.ts'], outfile, bundle: true, packages: 'external', platform: 'node', format: 'esm' })
   if (!isAfterTsc) process.argv.push('--emit-declarations')
   await import(pathToFileURL(outfile))

@@ -1,6 +1,11 @@
 // Internals that earlier releases exported. They still work, but use `startCluster` instead. Do not add anything here.
 
 export {
+  /** @deprecated */ Chaos,
+  /** @deprecated */ type ChaosOptions,
+  /** @deprecated */ type KillOptions
+} from './faults/threads/index.js'
+export {
   /** @deprecated */ type ClaimedAddresses,
   /** @deprecated */ type ClaimedPort,
   /** @deprecated */ type ClusterFacts,
@@ -24,12 +29,7 @@ export {
   /** @deprecated */ serviceCidr,
   /** @deprecated */ writeFacts,
   /** @deprecated */ writeKubeconfig
-} from './cluster/index.js'
-export {
-  /** @deprecated */ Chaos,
-  /** @deprecated */ type ChaosOptions,
-  /** @deprecated */ type KillOptions
-} from './faults/threads/index.js'
+} from './hosts/threads/index.js'
 export {
   /** @deprecated */ type ControlRequest,
   /** @deprecated */ callControl,

@@ -1,11 +1,11 @@
 // The entry point of the package. It exports `startCluster` with its client and checks, and `explore`.
 
-import type { ExploreOptions, ExploreReport } from './explore/runner/index.js'
+import type { ExploreOptions, ExploreReport } from './testing/explore/runner/index.js'
 
 export * from './deprecated.js'
-export type { ExploreOptions, ExploreReport, ExploreStep } from './explore/runner/index.js'
 export type { Fault, Fault as ChaosParams, FaultList, FaultRecord, Injected } from './faults/index.js'
 export type { Plugin as SchedulerPlugin } from './kubernetes/scheduler/index.js'
+export type { ExploreOptions, ExploreReport, ExploreStep } from './testing/explore/runner/index.js'
 export {
   ApiError,
   type CheckOptions,
@@ -36,4 +36,4 @@ export {
 
 /** Injects faults to find bugs in an operator, like `kabuki explore`. Check the result with `assert.ok(report.ok, report.text)`. */
 export const explore = async (options: ExploreOptions): Promise<ExploreReport> =>
-  (await import('./explore/runner/index.js')).explore(options)
+  (await import('./testing/explore/runner/index.js')).explore(options)

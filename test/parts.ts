@@ -13,12 +13,12 @@ interface Part {
 }
 
 export const parts: readonly Part[] = [
-  { name: 'seeds', files: /^(sim-command|runtime\/sim|store\/raft)\//, isBackground: true },
+  { name: 'seeds', files: /^(tools\/sim-command|runtime\/sim|store\/raft)\//, isBackground: true },
   { name: 'mutation', files: /^mutation\//, isBackground: true },
   {
     name: 'simulations',
     files:
-      /^(chaos\/|history\/|simulation\/|checkers\/|faults\/(?!stacking)|kubernetes\/controllers|dashboard\/playground\/election|user-actors\/benchmark)/,
+      /^(tools\/(chaos\/|checkers\/|dashboard\/playground\/election|user-actors\/benchmark)|observability\/history\/|hosts\/simulator\/|faults\/(?!stacking)|kubernetes\/controllers)/,
     isBackground: true
   },
   { name: 'install', files: /^(e2e\/package-install|containers\/image-store)/, isBackground: true },
@@ -40,10 +40,10 @@ export const parts: readonly Part[] = [
   { name: 'real-nodes', files: /^e2e\/real-nodes/ },
   { name: 'store', files: /^(store\/|e2e\/(etcd|external-etcd|store|watch-failover))/ },
   { name: 'full-store', files: /^e2e\/full-store/ },
-  { name: 'dashboard', files: /^(dashboard\/|e2e\/dashboard|docs\/lessons)/ },
+  { name: 'dashboard', files: /^(tools\/dashboard\/|e2e\/dashboard|docs\/lessons)/ },
   { name: 'clients', files: /^e2e\/(examples|envtest)/ },
   { name: 'clock', files: /^e2e\/clock/ },
-  { name: 'actors', files: /^(user-actors\/|docs\/actors)/ },
+  { name: 'actors', files: /^(tools\/user-actors\/|docs\/actors)/ },
   { name: 'package', files: /^(docs\/|e2e\/package)/ },
   { name: 'windows', files: /^platforms\/windows/ },
   { name: 'macos', files: /^platforms\/macos/ },

@@ -6,8 +6,8 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { canListen, claimPort } from '../lib/cluster/free-port.js'
-import { type ClaimedAddresses, claimAddresses } from '../lib/cluster/loopback-ranges.js'
+import { canListen, claimPort } from '../lib/hosts/threads/free-port.js'
+import { type ClaimedAddresses, claimAddresses } from '../lib/hosts/threads/loopback-ranges.js'
 import { portRemapOffset } from '../lib/io/sockets/host-port-mapping.js'
 
 export interface PortPool {

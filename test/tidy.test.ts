@@ -188,8 +188,8 @@ const rules: readonly Rule[] = [
   {
     name: 'no test matches against an empty string, which would always pass',
     check: checkNoEmptyStringPatterns,
-    bad: [['test/dashboard/views.test.ts', "t.match(say('', 1), { told: [{ reason: '' }] }, 'nothing')"]],
-    good: ['test/dashboard/views.test.ts', "t.match(say(''), { reason: /^$/, of: [`${a}`, `${b} is`] }, '')\nt.equal(say('a'), '')"]
+    bad: [['test/tools/dashboard/views.test.ts', "t.match(say('', 1), { told: [{ reason: '' }] }, 'nothing')"]],
+    good: ['test/tools/dashboard/views.test.ts', "t.match(say(''), { reason: /^$/, of: [`${a}`, `${b} is`] }, '')\nt.equal(say('a'), '')"]
   },
   {
     name: 'no comment begins with "Of"',
@@ -198,10 +198,10 @@ const rules: readonly Rule[] = [
     good: ['lib/a.ts', "// Offers a port.\nconst a = '// Of'"]
   },
   {
-    name: 'lib/cluster has no import cycle',
-    check: sources => noCycles(sources, 'lib/cluster/'),
-    bad: [['lib/cluster/a.ts', "import type { A } from './a.js'"]],
-    good: ['lib/cluster/a.ts', "import type { B } from './b.js'"]
+    name: 'lib/hosts/threads has no import cycle',
+    check: sources => noCycles(sources, 'lib/hosts/threads/'),
+    bad: [['lib/hosts/threads/a.ts', "import type { A } from './a.js'"]],
+    good: ['lib/hosts/threads/a.ts', "import type { B } from './b.js'"]
   }
 ]
 

@@ -8,10 +8,10 @@ import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync
 import { cpus } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import type { Report } from '../../lib/explore/analysis/index.js'
 import { isCustomResource } from '../../lib/kubernetes/object/index.js'
-import { groupByFile } from '../../lib/manifests/index.js'
-import { ManifestReader } from '../../lib/manifests/node/index.js'
+import type { Report } from '../../lib/testing/explore/analysis/index.js'
+import { groupByFile } from '../../lib/tools/manifests/index.js'
+import { ManifestReader } from '../../lib/tools/manifests/node/index.js'
 import type { Operator, Sample } from './operator.js'
 
 export interface ExploreSettings {

@@ -2,7 +2,7 @@
 //
 // Only findings count. Notes and unconfirmed alarms do not, and an operator that was not run has no verdict.
 
-import type { Report } from '../../lib/explore/analysis/index.js'
+import type { Report } from '../../lib/testing/explore/analysis/index.js'
 import type { Measurement } from '../scenario.js'
 import type { Exploration } from './explore-checkout.js'
 import type { Bug, Operator } from './operator.js'

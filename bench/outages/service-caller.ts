@@ -5,7 +5,7 @@
 import { once } from 'node:events'
 import * as http from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { probeIntervalMs, probeTimeoutMs } from '../../lib/chaos/probe/index.js'
+import { probeIntervalMs, probeTimeoutMs } from '../../lib/tools/chaos/probe/index.js'
 import type { Trial } from './disruptions.js'
 
 const [host, windowMs, firstPort] = process.argv.slice(2)

@@ -3,6 +3,7 @@
 import { createReadStream, existsSync, writeFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
+import { detectEncoding, formatCount } from '../../lib/runtime/std/index.js'
 import {
   buildStoreCheckInput,
   checkHistory,
@@ -21,9 +22,8 @@ import {
   shrinkHistory,
   shrinkLeases,
   shrinkRegisters
-} from '../../lib/checkers/index.js'
-import { exitCodeOf, type Judgement, judge, violationFindings } from '../../lib/findings/index.js'
-import { detectEncoding, formatCount } from '../../lib/runtime/std/index.js'
+} from '../../lib/tools/checkers/index.js'
+import { exitCodeOf, type Judgement, judge, violationFindings } from '../../lib/tools/findings/index.js'
 import { writeTrace } from '../format/trace-file.js'
 import { describeError, printError, write } from '../output.js'
 import { replayCommand } from './findings.js'

@@ -1,6 +1,6 @@
 // `kabuki clock` advances the cluster's time or changes its speed.
 
-import { advanceClockInSteps, type ClockParams } from '../../lib/cluster/index.js'
+import { advanceClockInSteps, type ClockParams } from '../../lib/hosts/threads/index.js'
 import { formatDuration } from '../../lib/runtime/std/index.js'
 import { Interruption } from '../interrupt-signals.js'
 import { Progress } from '../progress.js'

@@ -1,6 +1,6 @@
 // Sends one request to the running cluster and prints the result.
 
-import { addDataDirToCommands, kabukiCommand } from '../../lib/cluster/index.js'
+import { addDataDirToCommands, kabukiCommand } from '../../lib/hosts/threads/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../lib/io/control/node/index.js'
 import { withNpxPrefix, write } from '../output.js'
 

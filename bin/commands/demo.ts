@@ -2,8 +2,8 @@
 
 import { text as readText } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Cluster, handleControlRequest, versionInEnvironment } from '../../lib/cluster/index.js'
 import type { Fault } from '../../lib/faults/index.js'
+import { Cluster, handleControlRequest, versionInEnvironment } from '../../lib/hosts/threads/index.js'
 import { latestVersion } from '../../lib/kubernetes/feature-gates/index.js'
 import { Client, type KubernetesObject } from '../../lib/testing/index.js'
 import { httpGet } from '../http-get.js'

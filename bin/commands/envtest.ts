@@ -1,7 +1,7 @@
 // `kabuki envtest` prints the directory that holds the control plane programs for envtest, or writes them as an archive.
 
 import { writeFileSync } from 'node:fs'
-import { versionInEnvironment } from '../../lib/cluster/index.js'
+import { versionInEnvironment } from '../../lib/hosts/threads/index.js'
 import { requireUnix } from '../../lib/runtime/platform/index.js'
 import { createEnvtestArchive, envtestFolder, envtestScripts } from '../../lib/testing/index.js'
 import { write } from '../output.js'

@@ -1,10 +1,10 @@
 // What the commands that report findings share: the accept flags, and the command line that repeats a finding.
 
 import { Option } from 'commander'
-import { quoteShellArg } from '../../lib/cluster/index.js'
-import type { Judgement } from '../../lib/findings/index.js'
-import { addToAcceptFile, readAcceptFile } from '../../lib/findings/node/index.js'
+import { quoteShellArg } from '../../lib/hosts/threads/index.js'
 import { formatCount } from '../../lib/runtime/std/index.js'
+import type { Judgement } from '../../lib/tools/findings/index.js'
+import { addToAcceptFile, readAcceptFile } from '../../lib/tools/findings/node/index.js'
 import { parseFilePath } from '../arguments.js'
 import { withNpxPrefix, writeError } from '../output.js'
 

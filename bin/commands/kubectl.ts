@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
-import { kabukiCommand } from '../../lib/cluster/index.js'
+import { kabukiCommand } from '../../lib/hosts/threads/index.js'
 import { runUserProgram } from '../run-with-kubeconfig.js'
 import { isRunning, notRunningMessage } from './control-client.js'
 

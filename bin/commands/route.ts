@@ -1,6 +1,6 @@
 // `kabuki route` explains where connections to a service go, and why.
 
-import type { ServiceRoute } from '../../lib/cluster/index.js'
+import type { ServiceRoute } from '../../lib/hosts/threads/index.js'
 import { joinHostPort } from '../../lib/runtime/std/index.js'
 import { proxyModeDescriptions } from '../arguments.js'
 import { type CommandOptions, callCluster, printResult } from './control-client.js'

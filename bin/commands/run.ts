@@ -1,10 +1,10 @@
 // `kabuki run` runs a user's system on real threads. It prints faults, crashes and the actors' logs, and then the verdict.
 
-import { catalogUrl, quoteShellArg } from '../../lib/cluster/index.js'
+import { catalogUrl, quoteShellArg } from '../../lib/hosts/threads/index.js'
 import { formatCount, formatDuration } from '../../lib/runtime/std/index.js'
-import { generateFaultSchedule, type LoadedSystem, loadSystem, parseFaultsFlag } from '../../lib/user-actors/index.js'
-import { compile, importCompiled } from '../../lib/user-actors/node/index.js'
-import { runOnThreads, type ThreadsRunResult } from '../../lib/user-actors/threads/index.js'
+import { generateFaultSchedule, type LoadedSystem, loadSystem, parseFaultsFlag } from '../../lib/tools/user-actors/index.js'
+import { compile, importCompiled } from '../../lib/tools/user-actors/node/index.js'
+import { runOnThreads, type ThreadsRunResult } from '../../lib/tools/user-actors/threads/index.js'
 import { RunEventPrinter } from '../format/actor-event-printer.js'
 import { TraceFile } from '../format/trace-file.js'
 import { violationLines } from '../format/user-actors-failure.js'

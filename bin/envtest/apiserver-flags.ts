@@ -1,7 +1,7 @@
 // Lists the kube-apiserver flags that the envtest stand-in accepts, and turns them into cluster options.
 
 import * as path from 'node:path'
-import { type ClusterOptions, versionInEnvironment } from '../../lib/cluster/index.js'
+import { type ClusterOptions, versionInEnvironment } from '../../lib/hosts/threads/index.js'
 import {
   defaultVersion,
   type GateConfig,

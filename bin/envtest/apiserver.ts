@@ -3,7 +3,7 @@
 
 import { get } from 'node:http'
 import * as path from 'node:path'
-import { Cluster, type ClusterOptions } from '../../lib/cluster/index.js'
+import { Cluster, type ClusterOptions } from '../../lib/hosts/threads/index.js'
 import { printVersionHints } from '../kubernetes-version-hints.js'
 import { write, writeError } from '../output.js'
 import { readApiserverSettings } from '../settings/apiserver-security-settings.js'

@@ -2,7 +2,7 @@
 // `kabuki clock go-flag`.
 
 import { appendFileSync, rmSync } from 'node:fs'
-import { type Cluster, type FollowParams, handleControlRequest } from '../../lib/cluster/index.js'
+import { type Cluster, type FollowParams, handleControlRequest } from '../../lib/hosts/threads/index.js'
 
 /** Returns the socket to which the test connects when it sleeps. */
 export function testClockSocket(isRequired: boolean): string | undefined {

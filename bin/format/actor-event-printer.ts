@@ -2,8 +2,8 @@
 // Actors' output is rate-limited, with a count of the omitted lines. Faults and crashes are always printed.
 
 import { toPrintableLine } from '../../lib/runtime/std/index.js'
-import { formatSeconds } from '../../lib/user-actors/index.js'
-import type { LoggedRunEvent } from '../../lib/user-actors/threads/index.js'
+import { formatSeconds } from '../../lib/tools/user-actors/index.js'
+import type { LoggedRunEvent } from '../../lib/tools/user-actors/threads/index.js'
 
 const linesPerSecondMax = 100
 const timeWidth = 9

@@ -1,8 +1,8 @@
 // Formats the effects of a fault as text and as JSON. All times are relative to the fault.
 
-import type { FaultImpact, Sentence } from '../../lib/history/story/index.js'
-import { abbreviateLongWords, formatDurationUs } from '../../lib/history/story/index.js'
 import { type Problem, selectProblems } from '../../lib/kubernetes/health/index.js'
+import type { FaultImpact, Sentence } from '../../lib/observability/history/story/index.js'
+import { abbreviateLongWords, formatDurationUs } from '../../lib/observability/history/story/index.js'
 import { firstLines, toPrintableLine, wrapText } from '../../lib/runtime/std/index.js'
 
 const timeWidth = 10

@@ -1,7 +1,7 @@
 // Formats the default output of `kabuki status`: leaders, problems and what runs where.
 
-import { dataDirDefault, kabukiCommand } from '../../lib/cluster/index.js'
 import { warningLines } from '../../lib/faults/index.js'
+import { dataDirDefault, kabukiCommand } from '../../lib/hosts/threads/index.js'
 import {
   type ActorLine,
   type ClusterStatus,

@@ -3,7 +3,7 @@
 
 import { closeSync, openSync, writeSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
-import { ObjectRecorder } from '../../lib/history/cluster/index.js'
+import { ObjectRecorder } from '../../lib/observability/history/cluster/index.js'
 import type { WorldObserver } from '../../lib/runtime/sim/index.js'
 import { formatTraceLine, type TraceHeader, type TraceRecord, traceVersion } from '../../lib/runtime/trace/index.js'
 

@@ -2,8 +2,8 @@
 
 import { formatFault } from '../../lib/faults/index.js'
 import { wrapText } from '../../lib/runtime/std/index.js'
-import type { StoryLine } from '../../lib/user-actors/fault-steps/index.js'
-import { formatSeconds, type RunFailure, type Strike } from '../../lib/user-actors/index.js'
+import type { StoryLine } from '../../lib/tools/user-actors/fault-steps/index.js'
+import { formatSeconds, type RunFailure, type Strike } from '../../lib/tools/user-actors/index.js'
 
 export interface LogLine {
   readonly atUs: number

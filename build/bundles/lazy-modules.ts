@@ -14,17 +14,17 @@ import { pathPattern } from '../paths.js'
 
 /** Maps the name of each separate file to its source module. */
 export const lazyModules = {
-  ports: 'lib/cluster/io-port-adapters.ts',
+  ports: 'lib/hosts/threads/io-port-adapters.ts',
   server: 'lib/kubernetes/apiserver/index.ts',
   images: 'lib/containers/images/index.ts',
-  faults: 'lib/cluster/faults/fault-injector-driver.ts',
-  objects: 'lib/cluster/kabuki-api-objects/api-group.ts',
-  experiments: 'lib/cluster/control/experiments.ts',
-  'first-write': 'lib/cluster/control/write-recovery-time.ts',
-  followers: 'lib/cluster/control/clock-follower-coordinator.ts',
-  'program-routes': 'lib/cluster/control/program-routes.ts',
-  nodes: 'lib/cluster/control/add-remove-nodes.ts',
-  'scrape-targets': 'lib/cluster/control/scrape-targets.ts'
+  faults: 'lib/hosts/threads/faults/fault-injector-driver.ts',
+  objects: 'lib/hosts/threads/kabuki-api-objects/api-group.ts',
+  experiments: 'lib/hosts/threads/control/experiments.ts',
+  'first-write': 'lib/hosts/threads/control/write-recovery-time.ts',
+  followers: 'lib/hosts/threads/control/clock-follower-coordinator.ts',
+  'program-routes': 'lib/hosts/threads/control/program-routes.ts',
+  nodes: 'lib/hosts/threads/control/add-remove-nodes.ts',
+  'scrape-targets': 'lib/hosts/threads/control/scrape-targets.ts'
 } as const
 
 /** The pattern that matches the import specifier of each of these modules. */
@@ -48,7 +48,7 @@ const portLoader = /^( *'?([\w-]+)'?: .*?)async \(\) => \(await import\('[^']+'\
 export const lazyModulesPlugin: Plugin = {
   name: 'lazy-modules',
   setup({ onLoad, onResolve }) {
-    onLoad({ filter: pathPattern('/lib/cluster/io-port-adapters[.]ts') }, async ({ path, suffix }) => {
+    onLoad({ filter: pathPattern('/lib/hosts/threads/io-port-adapters[.]ts') }, async ({ path, suffix }) => {
       const actors = await Promise.all((suffix.match(/[^?,]+/g) ?? []).map(load))
       const usedPorts = new Set(actors.flatMap(({ ports = [] }) => ports.map(({ name }) => name)))
       const text = readFileSync(path, 'utf8')

@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { BroadcastChannel } from 'node:worker_threads'
-import { bundleOf, Cluster, type ClusterOptions } from '../../lib/cluster/index.js'
+import { bundleOf, Cluster, type ClusterOptions } from '../../lib/hosts/threads/index.js'
 import { Client } from '../../lib/testing/index.js'
 import { cacheName, coldCacheName, loaderSource } from './code-cache-loader.js'
 

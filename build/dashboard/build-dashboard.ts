@@ -14,7 +14,7 @@ import { directImports } from './bypass-index-modules.js'
 import { listIncidents, readIncidentFiles } from './incidents.js'
 import { recordPlaygroundIntro } from './playground-intro.js'
 
-const web = join(checkout, 'lib/dashboard/web')
+const web = join(checkout, 'lib/tools/dashboard/web')
 
 const common = {
   bundle: true,
@@ -38,8 +38,8 @@ export async function buildDashboard(outdir = `${dist}/resources/page`): Promise
   const { metafile } = await build({
     ...common,
     entryPoints: [
-      { in: 'lib/dashboard/web/start.ts', out: 'start' },
-      { in: 'lib/dashboard/web/main.tsx', out: 'page' },
+      { in: 'lib/tools/dashboard/web/start.ts', out: 'start' },
+      { in: 'lib/tools/dashboard/web/main.tsx', out: 'page' },
       { in: join(web, 'theme.css'), out: 'page' },
       { in: join(web, 'console/console.css'), out: 'console' },
       { in: join(web, 'views/sequence/sequence.css'), out: 'sequence' }
@@ -61,9 +61,9 @@ export async function buildDashboard(outdir = `${dist}/resources/page`): Promise
   const workers = await build({
     ...common,
     entryPoints: [
-      { in: 'lib/simulation/web/world-worker.ts', out: 'world' },
-      { in: 'lib/simulation/web/sim-worker.ts', out: 'sim' },
-      { in: 'lib/simulation/web/experiment-worker.ts', out: 'experiment' }
+      { in: 'lib/hosts/simulator/web/world-worker.ts', out: 'world' },
+      { in: 'lib/hosts/simulator/web/sim-worker.ts', out: 'sim' },
+      { in: 'lib/hosts/simulator/web/experiment-worker.ts', out: 'experiment' }
     ],
     outdir,
     define: { 'import.meta.opening': JSON.stringify(await recordPlaygroundIntro(schemas)) }
@@ -72,7 +72,7 @@ export async function buildDashboard(outdir = `${dist}/resources/page`): Promise
   const system = await build({
     ...common,
     splitting: false,
-    entryPoints: [{ in: 'lib/simulation/web/system-worker.ts', out: 'system' }],
+    entryPoints: [{ in: 'lib/hosts/simulator/web/system-worker.ts', out: 'system' }],
     outdir
   })
   const metafiles = [metafile, workers.metafile, system.metafile]

@@ -3,16 +3,16 @@
 
 import { readFileSync } from 'node:fs'
 import { find, loadAll } from '../../actors/catalog.js'
+import { selectControllers } from '../../lib/kubernetes/controllers/index.js'
+import { buildTopology, defaultClusterConfig, networkedEnvironment } from '../../lib/kubernetes/topology/index.js'
 import {
   PlaygroundPlayer,
   playgroundClusterConfig,
   playgroundFactory,
   type RecordedFrame,
   seedDefault
-} from '../../lib/dashboard/playground/index.js'
-import { firstStopUs } from '../../lib/dashboard/views/index.js'
-import { selectControllers } from '../../lib/kubernetes/controllers/index.js'
-import { buildTopology, defaultClusterConfig, networkedEnvironment } from '../../lib/topology/index.js'
+} from '../../lib/tools/dashboard/playground/index.js'
+import { firstStopUs } from '../../lib/tools/dashboard/views/index.js'
 
 /** The recording runs slightly past the tour's first stop, so that it includes every message that is in flight at that stop. */
 const untilUs = firstStopUs + 10_000

@@ -10,7 +10,7 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { quoteShellArg } from '../../lib/cluster/index.js'
+import { quoteShellArg } from '../../lib/hosts/threads/index.js'
 import { type ImageName, imageAt, prepareRegistry } from '../images/local-test-registry.js'
 import { findOnPath, findProgramFolder, missingProgramsMessage } from './find-executables.js'
 import type { MachineSetup } from './machine.js'

@@ -12,7 +12,7 @@ import { once } from 'node:events'
 import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
-import { quoteShellArg } from '../../lib/cluster/index.js'
+import { quoteShellArg } from '../../lib/hosts/threads/index.js'
 import { NamespaceHolder } from './namespace-holder.js'
 import { LabProgram } from './running-program-handle.js'
 

@@ -9,7 +9,7 @@ import * as fs from 'node:fs'
 import { Socket } from 'node:net'
 import * as path from 'node:path'
 import { createInterface } from 'node:readline'
-import { quoteShellArg } from '../../lib/cluster/index.js'
+import { quoteShellArg } from '../../lib/hosts/threads/index.js'
 import { Lab, type Machine } from './index.js'
 
 const [folder, ...machineSpecs] = process.argv.slice(2)

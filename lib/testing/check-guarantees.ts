@@ -3,6 +3,7 @@
 // The check reads the store's own history, so it covers the writes of every client, whether or not anyone was watching.
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { StoreChangesParams, StoreChangesReply } from '../hosts/threads/index.js'
 import {
   builtInInvariants,
   checkInvariants,
@@ -11,8 +12,7 @@ import {
   type ObservedResponse,
   type StoredChange,
   StoredHistory
-} from '../checkers/index.js'
-import type { StoreChangesParams, StoreChangesReply } from '../cluster/index.js'
+} from '../tools/checkers/index.js'
 import type { KubernetesObject, ObjectReference } from './client.js'
 import type { SettledOptions } from './wait-until-settled.js'
 

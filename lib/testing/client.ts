@@ -5,10 +5,10 @@
 
 import type { IncomingMessage } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { readKubeconfig } from '../cluster/index.js'
+import { readKubeconfig } from '../hosts/threads/index.js'
 import { HttpsTransport } from '../io/api-transport/node/index.js'
-import { type ApplyMethod, applyRequestOf, fallbackAfter, parseManifests } from '../manifests/index.js'
 import { errorWithCode, waitTimeoutCode } from '../runtime/std/index.js'
+import { type ApplyMethod, applyRequestOf, fallbackAfter, parseManifests } from '../tools/manifests/index.js'
 import { ResponseRecorder } from './response-recorder.js'
 
 /** Any API object. Its other fields depend on its kind. */

@@ -1,6 +1,6 @@
 // The testing API: `startCluster`, its client, `check`, and the binaries folder for envtest.
 
-export type { HistoryOptions, NamedProgram, NodeOptions, ProgramOptions, ResetOptions, WhyAnswer } from '../cluster/index.js'
+export type { HistoryOptions, NamedProgram, NodeOptions, ProgramOptions, ResetOptions, WhyAnswer } from '../hosts/threads/index.js'
 export type { ProcessExit } from '../io/process/node/index.js'
 export type { HistoryEntry } from '../kubernetes/apiserver/index.js'
 export type { ExecAnswer } from '../kubernetes/exec/index.js'

@@ -1,8 +1,8 @@
 // Reads and applies the objects that a cluster or a program needs before it starts.
 
 import { versionVariable } from '../kubernetes/feature-gates/index.js'
-import { type Manifest, requireObjects } from '../manifests/index.js'
-import { describeSource, ManifestReader } from '../manifests/node/index.js'
+import { type Manifest, requireObjects } from '../tools/manifests/index.js'
+import { describeSource, ManifestReader } from '../tools/manifests/node/index.js'
 import type { Client, KubernetesObject } from './client.js'
 
 /** For a CustomResourceDefinition, this waits until the kind is served. */

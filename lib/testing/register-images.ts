@@ -1,7 +1,7 @@
 // Builds `cluster.images`, which registers local programs as container images.
 
 import * as path from 'node:path'
-import type { ListedProgram, ProgramOptions } from '../cluster/index.js'
+import type { ListedProgram, ProgramOptions } from '../hosts/threads/index.js'
 
 /** These methods work like `kabuki image`. `reset()` does not undo them. */
 export interface ImageMethods {

@@ -1,6 +1,6 @@
 // Fetches the requests that a cluster has served, and the ones that are still open.
 
-import type { HistoryOptions, RequestFilter } from '../cluster/index.js'
+import type { HistoryOptions, RequestFilter } from '../hosts/threads/index.js'
 import { callControl, controlSocketPath } from '../io/control/node/index.js'
 import type { HistoryEntry, OpenRequest } from '../kubernetes/apiserver/index.js'
 

@@ -2,7 +2,7 @@
 //
 // Memory is bounded: only the latest responses are kept. Requests that allow a stale response are not recorded.
 
-import type { ObservedResponse } from '../checkers/index.js'
+import type { ObservedResponse } from '../tools/checkers/index.js'
 
 interface ObservedRequest extends Pick<ObservedResponse, 'group' | 'plural' | 'namespace' | 'name' | 'isRead'> {
   readonly invokedUs: number

@@ -2,6 +2,7 @@
 //
 // However this process exits, the cluster stops too and leaves nothing behind. The cluster does not keep this process alive.
 
+import type { Fault } from '../faults/index.js'
 import type {
   ClusterOptions,
   FollowParams,
@@ -13,14 +14,13 @@ import type {
   SettleReply,
   StoreChangesReply,
   WhyAnswer
-} from '../cluster/index.js'
-import { advanceClockInSteps } from '../cluster/index.js'
-import type { Fault } from '../faults/index.js'
+} from '../hosts/threads/index.js'
+import { advanceClockInSteps } from '../hosts/threads/index.js'
 import { callControl, controlSocketPath } from '../io/control/node/index.js'
 import type { HistoryEntry } from '../kubernetes/apiserver/index.js'
 import type { ExecAnswer } from '../kubernetes/exec/index.js'
-import { describeRejection, type Manifest } from '../manifests/index.js'
-import type { ClusterConfig } from '../topology/index.js'
+import type { ClusterConfig } from '../kubernetes/topology/index.js'
+import { describeRejection, type Manifest } from '../tools/manifests/index.js'
 import { storeExecResponses } from './canned-exec-responses.js'
 import { type ChaosMethods, createChaosMethods } from './chaos.js'
 import { type CheckOptions, checkCluster, type Verdict } from './check-guarantees.js'

@@ -4,7 +4,7 @@
 
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
-import { readKubeconfig, writeKubeconfig } from '../cluster/index.js'
+import { readKubeconfig, writeKubeconfig } from '../hosts/threads/index.js'
 
 /** A service account as `namespace/name`, or any user. `namespace` sets the default namespace in the kubeconfig. */
 export type Account = string | { readonly user: string; readonly groups?: readonly string[]; readonly namespace?: string }

@@ -1,6 +1,6 @@
 // Waits until a cluster and its programs have nothing left to do. The check itself runs in the cluster's process.
 
-import type { SettleParams, SettleReply } from '../cluster/index.js'
+import type { SettleParams, SettleReply } from '../hosts/threads/index.js'
 import { errorWithCode, firstLines, waitTimeoutCode } from '../runtime/std/index.js'
 
 export interface SettledOptions {

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { renderOverview } from '../../bin/format/status-overview.js'
-import { addDataDirToCommands, kabukiCommand, quoteShellArg } from '../../lib/cluster/index.js'
+import { addDataDirToCommands, kabukiCommand, quoteShellArg } from '../../lib/hosts/threads/index.js'
 import type { ActorLine, ClusterStatusReport } from '../../lib/kubernetes/health/index.js'
 import { formatDuration, formatWrappedList, parseDuration, truncateToWidth, wrapText } from '../../lib/runtime/std/index.js'
 

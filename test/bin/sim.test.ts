@@ -8,9 +8,9 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { withJunit } from '../../bin/commands/sim/junit.js'
-import { replayCommandOf } from '../../lib/sim-command/workloads/index.js'
+import { replayCommandOf } from '../../lib/tools/sim-command/workloads/index.js'
 import { skipUnlessLong } from '../long.js'
-import { registerSource, writeSystemFile } from '../user-actors/fixture-run-user-files.js'
+import { registerSource, writeSystemFile } from '../tools/user-actors/fixture-run-user-files.js'
 
 const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
 const sim = (...args: string[]): { status: number | null; stdout: string; stderr: string } =>

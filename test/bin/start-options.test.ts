@@ -7,7 +7,7 @@ import { readStartOptions } from '../../bin/commands/up/start-cluster-options.js
 import { objectsOf } from '../../lib/testing/client.js'
 import type { StartOptions } from '../../lib/testing/index.js'
 import { readDefinitions } from '../../lib/testing/prerequisites.js'
-import { hideTools } from '../manifests/tools.js'
+import { hideTools } from '../tools/manifests/tools.js'
 
 const definition = (name: string): string =>
   `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: ${name}}}`

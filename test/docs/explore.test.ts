@@ -8,7 +8,7 @@ import { runGuide } from './guide-runner.js'
 const text = readFileSync('docs/reference/explore.md', 'utf8')
 
 t.test('explore.md has a row for each kind of plan', async t => {
-  const [, kinds] = /export type PlanKind =([^;]*?)\n\n/.exec(readFileSync('lib/explore/analysis/fault-plan.ts', 'utf8'))
+  const [, kinds] = /export type PlanKind =([^;]*?)\n\n/.exec(readFileSync('lib/testing/explore/analysis/fault-plan.ts', 'utf8'))
   const rows = text.slice(text.indexOf('### Plans'), text.indexOf('### Updates')).match(/(?<=^\| `)[\w-]+/gm)
   t.strictSame(rows.sort(), kinds.match(/[\w-]+/g).sort())
 })

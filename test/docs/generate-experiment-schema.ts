@@ -3,12 +3,12 @@
 // Only the parser checks targets, ranges of durations and contradictions.
 // It uses draft 7, which the YAML and JSON language servers support.
 
-import { clusterOptions } from '../../lib/chaos/experiment/cluster-options.js'
-import { assertionsMax, probesMax, stepsMax } from '../../lib/chaos/experiment/experiment.js'
-import { tolerableAnomalies } from '../../lib/chaos/experiment/workload/checks/anomalies.js'
-import { clientsMax } from '../../lib/chaos/experiment/workload/workload-parser.js'
-import { percentiles, serviceEntries } from '../../lib/chaos/probe/index.js'
 import { camelCase, catalogue, faultOptionsOf, targetParametersOf } from '../../lib/faults/index.js'
+import { clusterOptions } from '../../lib/tools/chaos/experiment/cluster-options.js'
+import { assertionsMax, probesMax, stepsMax } from '../../lib/tools/chaos/experiment/experiment.js'
+import { tolerableAnomalies } from '../../lib/tools/chaos/experiment/workload/checks/anomalies.js'
+import { clientsMax } from '../../lib/tools/chaos/experiment/workload/workload-parser.js'
+import { percentiles, serviceEntries } from '../../lib/tools/chaos/probe/index.js'
 
 const ref = name => ({ $ref: `#/definitions/${name}` })
 const described = (description, schema) => ({ description, ...(schema.$ref ? { allOf: [schema] } : schema) })

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import type { Test } from 'tap'
-import { quoteShellArg } from '../../lib/cluster/index.js'
+import { quoteShellArg } from '../../lib/hosts/threads/index.js'
 import { parsePage } from './parse-page.js'
 import { runCommandBlocks } from './run-commands.js'
 

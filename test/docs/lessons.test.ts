@@ -19,7 +19,7 @@ import { runCommandBlocks } from './run-commands.js'
 import { updatePage } from './update-page.js'
 
 const folder = 'docs/lessons'
-const views = 'lib/dashboard/web/views'
+const views = 'lib/tools/dashboard/web/views'
 const isRecording = process.env.KABUKI_RECORD === '1'
 const neverMatches = /(?!)/g
 const only = process.env.KABUKI_SHOW

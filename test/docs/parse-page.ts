@@ -11,7 +11,7 @@
 // - `<!-- not measured: 404, a minute -->` lists all other numbers, and all durations that are written in words.
 // - `<!-- never: Deployment web is created -->` names a line that the preceding `sh` block must not print.
 
-import { formatDurationUs } from '../../lib/history/story/index.js'
+import { formatDurationUs } from '../../lib/observability/history/story/index.js'
 import { variableToken } from './match-output.js'
 
 const fence = /^((?:<!-- fails -->\n)*)```(\w*)\n([\s\S]*?)^```$/gm

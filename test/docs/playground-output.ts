@@ -2,17 +2,17 @@
 // object changes and scheduling decisions.
 
 import { supervisorOf } from '../../actors/supervisor.js'
-import { Playground, readLink, SystemPlayground } from '../../lib/dashboard/playground/index.js'
-import { changeHistoryOf, explainScheduling, findAdjacentStep, formatMoment } from '../../lib/dashboard/views/index.js'
-import { describeMessage } from '../../lib/dashboard/views/messages/message-descriptions.js'
-import { ClusterHistory } from '../../lib/history/cluster/index.js'
-import { Story } from '../../lib/history/story/index.js'
-import { workloads } from '../../lib/sim-command/workloads/index.js'
-import { runSeed as runCluster } from '../../lib/simulation/node/cluster-seed.js'
-import { runSeed as runStore } from '../../lib/simulation/node/store-seed.js'
-import { loadSystem } from '../../lib/user-actors/index.js'
-import { compile, importCompiled } from '../../lib/user-actors/node/index.js'
-import { playgroundActors } from '../dashboard/playground/fixture-cluster.js'
+import { runSeed as runCluster } from '../../lib/hosts/simulator/node/cluster-seed.js'
+import { runSeed as runStore } from '../../lib/hosts/simulator/node/store-seed.js'
+import { ClusterHistory } from '../../lib/observability/history/cluster/index.js'
+import { Story } from '../../lib/observability/history/story/index.js'
+import { Playground, readLink, SystemPlayground } from '../../lib/tools/dashboard/playground/index.js'
+import { changeHistoryOf, explainScheduling, findAdjacentStep, formatMoment } from '../../lib/tools/dashboard/views/index.js'
+import { describeMessage } from '../../lib/tools/dashboard/views/messages/message-descriptions.js'
+import { workloads } from '../../lib/tools/sim-command/workloads/index.js'
+import { loadSystem } from '../../lib/tools/user-actors/index.js'
+import { compile, importCompiled } from '../../lib/tools/user-actors/node/index.js'
+import { playgroundActors } from '../tools/dashboard/playground/fixture-cluster.js'
 
 const stepUs = 1_000_000
 const raftLookaheadUs = 2_500_000 // The Raft view opens before the events of interest, and the reader steps forward from there.

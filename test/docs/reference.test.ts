@@ -6,8 +6,8 @@ import t from 'tap'
 import { readStartOptions } from '../../bin/commands/up/start-cluster-options.js'
 import { camelCase, catalogue } from '../../lib/faults/index.js'
 import { versionVariable } from '../../lib/kubernetes/feature-gates/index.js'
+import { defaultClusterConfig } from '../../lib/kubernetes/topology/index.js'
 import { RunningCluster } from '../../lib/testing/start-cluster.js'
-import { defaultClusterConfig } from '../../lib/topology/index.js'
 import { effectsTable } from '../faults/effects/record-and-tabulate-outcomes.js'
 import { renderMutationTestsPage } from '../mutation/docs-page.js'
 import { commandsPage } from './generate-command-reference.js'
@@ -120,7 +120,7 @@ const notAnnotations = {
 }
 
 t.test('docs/reference/annotations.md has the annotations and labels of the source, and no others', async t => {
-  const source = sourcesOf('lib/kubernetes', 'lib/containers', 'lib/chaos', 'actors')
+  const source = sourcesOf('lib/kubernetes', 'lib/containers', 'lib/tools/chaos', 'actors')
   const inSource = [
     ...captures(source, /['`]((?:\w[\w.-]*\.)?(?:kubernetes\.io|k8s\.io|kabuki\.dev|cert-manager\.io)\/[\w.-]*)/g),
     ...captures(source, /(?:const \w*(?:[aA]nnotation|Label) = |(?:annotations|labels)\?\.\[)'([\w.-]+)'/g)
@@ -148,7 +148,7 @@ t.test('docs/reference/annotations.md lists exactly the environment variables th
     'bin',
     'lib/runtime',
     'lib/io',
-    'lib/cluster',
+    'lib/hosts/threads',
     'lib/testing',
     'lib/containers/registry',
     'lib/containers/image-store'

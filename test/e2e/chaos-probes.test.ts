@@ -5,7 +5,8 @@ import '../long-only.js'
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import t from 'tap'
-import type { ExperimentReport } from '../../lib/chaos/experiment/index.js'
+import type { ExperimentReport } from '../../lib/tools/chaos/experiment/index.js'
+import { skipUnlessLong } from '../long.js'
 import {
   faultSteps,
   fewSucceed,
@@ -15,8 +16,7 @@ import {
   type Scenario,
   scenarios,
   webProbe
-} from '../chaos/probe/scenarios.js'
-import { skipUnlessLong } from '../long.js'
+} from '../tools/chaos/probe/scenarios.js'
 import { command, runNode, TestCluster, until } from './cli-cluster-harness.js'
 import { containerSkipReason } from './containers/host-requirements.js'
 import { startRegistry } from './containers/registry.js'

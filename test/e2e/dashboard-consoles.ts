@@ -7,8 +7,8 @@ import type { Duplex } from 'node:stream'
 import type { Locator, Page } from 'playwright-core'
 import type { Test } from 'tap'
 import { WebSocket } from 'ws'
-import { openChromium, unlessChromium } from '../dashboard/browser.js'
 import { skipUnlessLong } from '../long.js'
+import { openChromium, unlessChromium } from '../tools/dashboard/browser.js'
 import { type TestCluster, until } from './cli-cluster-harness.js'
 
 /** A busy machine can exceed Playwright's default of 30 seconds. */

@@ -2,7 +2,7 @@
 
 import '../long-only.js'
 import t from 'tap'
-import { ExploreWorker } from '../../lib/explore/runner/operator-test-cluster.js'
+import { ExploreWorker } from '../../lib/testing/explore/runner/operator-test-cluster.js'
 import { ClusterProcess } from '../../lib/testing/index.js'
 
 /** It has a ConfigMap lock. For each Secret that it sees, it writes a ConfigMap as often as the Secret's label says. */

@@ -2,10 +2,10 @@
 
 import { existsSync } from 'node:fs'
 import t from 'tap'
-import { clustersPerProcess } from '../../lib/explore/runner/cluster-pool.js'
-import { canUseMainThread, ExploreWorker } from '../../lib/explore/runner/operator-test-cluster.js'
 import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
 import { sustainedLoadOptions } from '../../lib/runtime/threads/index.js'
+import { clustersPerProcess } from '../../lib/testing/explore/runner/cluster-pool.js'
+import { canUseMainThread, ExploreWorker } from '../../lib/testing/explore/runner/operator-test-cluster.js'
 import { ClusterProcess, startCluster, startClusterIn } from '../../lib/testing/index.js'
 import { until } from './cli-cluster-harness.js'
 

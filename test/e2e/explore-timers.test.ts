@@ -5,7 +5,7 @@ import '../long-only.js'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t, { type Test } from 'tap'
-import { explore } from '../../lib/explore/runner/index.js'
+import { explore } from '../../lib/testing/explore/runner/index.js'
 import { skipUnlessLong } from '../long.js'
 
 const longTest = { skip: skipUnlessLong, timeout: 600_000 }

@@ -4,7 +4,7 @@
 import t from 'tap'
 import { tsc } from '../../build/paths.js'
 import * as kabuki from '../../lib/index.js'
-import * as actors from '../../lib/user-actors/entry-point/index.js'
+import * as actors from '../../lib/tools/user-actors/entry-point/index.js'
 import { run } from './cli-cluster-harness.js'
 
 const modules = { kabuki, 'kabuki/actors': actors }

@@ -9,7 +9,7 @@ import { randomBytes } from 'node:crypto'
 import { readFileSync, rmSync } from 'node:fs'
 import { get } from 'node:https'
 import t, { type Test } from 'tap'
-import { readKubeconfig } from '../../lib/cluster/index.js'
+import { readKubeconfig } from '../../lib/hosts/threads/index.js'
 import { type ApiError, Client, type KubernetesObject } from '../../lib/testing/index.js'
 import { command, runNode, TestCluster, until } from './cli-cluster-harness.js'
 

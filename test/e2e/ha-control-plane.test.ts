@@ -11,9 +11,9 @@ import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { ControlPlane, type ControlPlaneMember, Lab, rerunInOwnNetwork } from '../../build/emulated-machines/index.js'
-import { ChaosRound } from '../../lib/chaos/runner/checked-fault-round.js'
-import { readAdminCredentials } from '../../lib/chaos/runner/credentials.js'
-import { checkApi } from '../../lib/checkers/index.js'
+import { ChaosRound } from '../../lib/tools/chaos/runner/checked-fault-round.js'
+import { readAdminCredentials } from '../../lib/tools/chaos/runner/credentials.js'
+import { checkApi } from '../../lib/tools/checkers/index.js'
 import { skipUnlessLong } from '../long.js'
 import {
   auditLog,

@@ -4,8 +4,8 @@ import '../long-only.js'
 import { writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import t from 'tap'
-import { incidents } from '../chaos/incidents.js'
 import { skipUnlessLong } from '../long.js'
+import { incidents } from '../tools/chaos/incidents.js'
 import { command, runNode } from './cli-cluster-harness.js'
 
 const timeout = 300_000

@@ -1,7 +1,7 @@
 // Imitates a Linux laptop's sleep, in which the wall clock jumps and the monotonic clock does not.
 
 import t from 'tap'
-import { Cluster } from '../../lib/cluster/index.js'
+import { Cluster } from '../../lib/hosts/threads/index.js'
 import { Client } from '../../lib/testing/client.js'
 import { portStart, until } from './cli-cluster-harness.js'
 

@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { explore } from '../../lib/explore/runner/index.js'
+import { explore } from '../../lib/testing/explore/runner/index.js'
 import { startCluster } from '../../lib/testing/index.js'
 import { canMount } from '../../lib/testing/run/linux-namespaces.js'
 import { certifyHosts } from '../../lib/testing/run/webhook-services.js'

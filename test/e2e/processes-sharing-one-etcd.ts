@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto'
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import type { Test } from 'tap'
-import { readKubeconfig } from '../../lib/cluster/pki/kubeconfig.js'
+import { readKubeconfig } from '../../lib/hosts/threads/pki/kubeconfig.js'
 import { command, portStart, runNode, TestCluster, until } from './cli-cluster-harness.js'
 import { connectHttp2, requestOverHttp2 } from './raw-requests.js'
 

@@ -20,7 +20,7 @@ import t, { type Test } from 'tap'
 import * as kabuki from '../../lib/index.js'
 import { kubernetesVersions, latestVersion } from '../../lib/kubernetes/feature-gates/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
-import * as actors from '../../lib/user-actors/entry-point/index.js'
+import * as actors from '../../lib/tools/user-actors/entry-point/index.js'
 import { skipUnlessLong } from '../long.js'
 import { command, portStart, runNode, TestCluster, until } from './cli-cluster-harness.js'
 

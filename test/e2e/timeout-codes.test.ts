@@ -1,9 +1,9 @@
 // Tests that `explore` recognizes the errors that a real cluster produces when it is slow.
 
 import t from 'tap'
-import { isInternalFailure } from '../../lib/explore/runner/internal-failures.js'
 import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
 import { waitTimeoutCode } from '../../lib/runtime/std/index.js'
+import { isInternalFailure } from '../../lib/testing/explore/runner/internal-failures.js'
 import { startCluster } from '../../lib/testing/index.js'
 
 const errorOf = (work: Promise<unknown>) =>

@@ -3,10 +3,10 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
 import t from 'tap'
-import { machineListAt } from '../../lib/dashboard/views/index.js'
-import { ClusterHistory } from '../../lib/history/cluster/index.js'
 import { Client } from '../../lib/index.js'
+import { ClusterHistory } from '../../lib/observability/history/cluster/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
+import { machineListAt } from '../../lib/tools/dashboard/views/index.js'
 import { skipUnlessLong } from '../long.js'
 import { TestCluster, until } from './cli-cluster-harness.js'
 

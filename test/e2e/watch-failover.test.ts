@@ -6,9 +6,9 @@ import type * as http2 from 'node:http2'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CoreV1Api, KubeConfig, makeInformer, type V1ConfigMap } from '@kubernetes/client-node'
 import t from 'tap'
-import { workerUrl } from '../../lib/cluster/bundle-urls.js'
-import { Cluster } from '../../lib/cluster/index.js'
-import { readKubeconfig } from '../../lib/cluster/pki/kubeconfig.js'
+import { workerUrl } from '../../lib/hosts/threads/bundle-urls.js'
+import { Cluster } from '../../lib/hosts/threads/index.js'
+import { readKubeconfig } from '../../lib/hosts/threads/pki/kubeconfig.js'
 import type { Ref } from '../../lib/runtime/actor/index.js'
 import { isLong, skipUnlessLong } from '../long.js'
 import { command, portStart, runNode, storeLeaderOf, until } from './cli-cluster-harness.js'
@@ -188,7 +188,7 @@ async function start(): Promise<Cluster> {
   const cluster = await Cluster.start({
     port: portStart,
     rosterUrl: local('./watcher-actor.js'),
-    workerUrl: actor => (actor === 'watching' ? local('../../lib/cluster/worker-main.js') : workerUrl(actor))
+    workerUrl: actor => (actor === 'watching' ? local('../../lib/hosts/threads/worker-main.js') : workerUrl(actor))
   })
   await cluster.ready(undefined, askTimeoutMs)
   return cluster

@@ -1,10 +1,10 @@
 // A whole cluster in the simulator, as a client sees it while things fail. The tests in this folder expect what Kubernetes 1.34 does.
 
+import { SimulatedHost } from '../../lib/hosts/simulator/experiment/simulated-cluster-adapter.js'
+import { clusterActors } from '../../lib/hosts/simulator/node/cluster-seed.js'
 import { problemsOf } from '../../lib/kubernetes/health/index.js'
 import { ask } from '../../lib/runtime/actor/index.js'
 import type { HistoryRecord } from '../../lib/runtime/trace/index.js'
-import { SimulatedHost } from '../../lib/simulation/experiment/simulated-cluster-adapter.js'
-import { clusterActors } from '../../lib/simulation/node/cluster-seed.js'
 
 export const inDefault = '/api/v1/namespaces/default'
 const requestTimeoutMs = 90_000

@@ -1,10 +1,10 @@
 // Tests that every command that injects random faults accepts both the catalogue's names and all released names.
 
 import t from 'tap'
-import { liveFaultKinds } from '../../lib/chaos/runner/index.js'
 import { catalogue, catalogueNamesOf, readFaultNames } from '../../lib/faults/index.js'
-import { workloads } from '../../lib/sim-command/workloads/index.js'
-import { parseFaultsFlag } from '../../lib/user-actors/index.js'
+import { liveFaultKinds } from '../../lib/tools/chaos/runner/index.js'
+import { workloads } from '../../lib/tools/sim-command/workloads/index.js'
+import { parseFaultsFlag } from '../../lib/tools/user-actors/index.js'
 
 const read = (text: string, supported: readonly string[]): string[] =>
   readFaultNames(text, { supported, unsupportedReason: name => `not ${name}` })

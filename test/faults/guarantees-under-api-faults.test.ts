@@ -4,10 +4,10 @@ import t from 'tap'
 import { find } from '../../actors/catalog.js'
 import { supervisorOf } from '../../actors/supervisor.js'
 import { apiserversOf, RuleCounter, ruleCounterAddress } from '../../lib/faults/index.js'
+import { clusterActors } from '../../lib/hosts/simulator/node/cluster-seed.js'
 import type { ApiRule } from '../../lib/kubernetes/apiserver/index.js'
 import { type Actor, type AnyActor, ask, type Flow, sleep } from '../../lib/runtime/actor/index.js'
-import { type ClusterActors, workloads } from '../../lib/sim-command/workloads/index.js'
-import { clusterActors } from '../../lib/simulation/node/cluster-seed.js'
+import { type ClusterActors, workloads } from '../../lib/tools/sim-command/workloads/index.js'
 import { skipUnlessLong } from '../long.js'
 
 const skip = skipUnlessLong

@@ -3,10 +3,10 @@
 import { once } from 'node:events'
 import { createServer } from 'node:https'
 import t from 'tap'
-import { ApiConnection } from '../../lib/chaos/runner/api-connection.js'
-import { ensurePki } from '../../lib/cluster/index.js'
-import { isInternalFailure } from '../../lib/explore/runner/internal-failures.js'
+import { ensurePki } from '../../lib/hosts/threads/index.js'
 import { HttpsTransport } from '../../lib/io/api-transport/node/index.js'
+import { isInternalFailure } from '../../lib/testing/explore/runner/internal-failures.js'
+import { ApiConnection } from '../../lib/tools/chaos/runner/api-connection.js'
 
 const pki = await ensurePki({ directory: t.testdir(), nowMs: Date.now() })
 const keyPair = { cert: pki.server.certPem, key: pki.server.keyPem }

@@ -10,8 +10,8 @@ import { Client } from '../../lib/testing/client.js'
 import { command, until } from '../e2e/cli-cluster-harness.js'
 import { assertMode, listRecursively } from '../host.js'
 import { skipUnlessLong } from '../long.js'
-import { inputFiles, inputs } from '../manifests/inputs.js'
-import { toolsPath } from '../manifests/tools.js'
+import { inputFiles, inputs } from '../tools/manifests/inputs.js'
+import { toolsPath } from '../tools/manifests/tools.js'
 
 const kabuki = (cwd, args, { PATH = toolsPath() + delimiter + process.env.PATH, input = '' } = {}) =>
   spawnSync(process.execPath, [command, ...args], { cwd, input, encoding: 'utf8', env: { ...process.env, PATH }, timeout: 400_000 })

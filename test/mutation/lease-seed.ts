@@ -1,6 +1,6 @@
 // Runs one seed of the `lease` workload for the mutation tests.
 
-import type { StoreRunConfig } from '../../lib/sim-command/workloads/index.js'
+import type { StoreRunConfig } from '../../lib/tools/sim-command/workloads/index.js'
 import { runStoreWorkload } from './store-runner.js'
 import type { RunnerResult } from './workloads.js'
 

@@ -51,7 +51,7 @@ export async function bundleRunner(runner: keyof typeof runners, outfile: string
     logLevel: 'silent',
     plugins: [mutationPlugin],
     // Files that are located relative to a module must resolve to the build output, and not to the bundle's temporary directory.
-    define: { 'import.meta.url': JSON.stringify(pathToFileURL(`${root}dist/lib/simulation/node/bundled.js`).href) },
+    define: { 'import.meta.url': JSON.stringify(pathToFileURL(`${root}dist/lib/hosts/simulator/node/bundled.js`).href) },
     banner: { js: "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.filename);" }
   })
   if (pendingFiles.size > 0) throw new Error(`the runner ${runner} does not load ${[...pendingFiles].join()}`)

@@ -1,7 +1,7 @@
 // Runs one seed of a store workload for the mutation tests. It uses the `membership` workload if `plan.movesEveryMs` is
 // set, and otherwise picks the workload by seed.
 
-import type { StoreRunConfig, WorkloadName } from '../../lib/sim-command/workloads/index.js'
+import type { StoreRunConfig, WorkloadName } from '../../lib/tools/sim-command/workloads/index.js'
 import { runStoreWorkload } from './store-runner.js'
 import type { RunnerResult } from './workloads.js'
 

@@ -4,7 +4,7 @@
 // A workload combines load, limits and faults so that one class of bugs appears quickly. The unmodified code passes
 // every workload.
 
-import type { ClusterRunConfig, StoreMix, StoreRunConfig } from '../../lib/sim-command/workloads/index.js'
+import type { ClusterRunConfig, StoreMix, StoreRunConfig } from '../../lib/tools/sim-command/workloads/index.js'
 import type { RaftFuzzOptions } from '../store/raft/fuzzer.js'
 import type { RequestReplyPlan } from './request-reply-seed.js'
 

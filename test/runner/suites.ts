@@ -18,8 +18,8 @@ interface Row {
 const rows: readonly Row[] = [
   { folders: /^journeys\//, isIsolated: true },
   { folders: /^kubernetes\/apiserver\// },
-  { folders: /^(runtime\/sim|sim-command|simulation|faults|failures|history)\//, isSingleThreaded: true },
-  { folders: /^(checkers|chaos|explore)\//, isSingleThreaded: true },
+  { folders: /^(runtime\/sim|tools\/sim-command|hosts\/simulator|faults|failures|observability\/history)\//, isSingleThreaded: true },
+  { folders: /^(tools\/checkers|tools\/chaos|testing\/explore)\//, isSingleThreaded: true },
   { folders: /^(e2e\/|mutation\/|containers\/contract\/|kubernetes\/kubelet\/.*-on-threads)/, isIsolated: true },
   { folders: /^kubernetes\//, isSingleThreaded: true },
   { folders: /^runtime\// },
@@ -27,9 +27,9 @@ const rows: readonly Row[] = [
   { folders: /^io\// },
   { folders: /^store\/storage\// },
   { folders: /^store\//, isSingleThreaded: true },
-  { folders: /^dashboard\//, isSingleThreaded: true },
+  { folders: /^tools\/dashboard\//, isSingleThreaded: true },
   { folders: /^docs\//, isIsolated: true },
-  { folders: /^(bin|build|cluster|testing|release|runner)\// },
+  { folders: /^(bin|build|hosts\/threads|testing|release|runner)\// },
   { folders: /^/, isSingleThreaded: true }
 ]
 

@@ -1,9 +1,9 @@
 // Tests how the anomalies of update plans are confirmed and grouped, with scripted runs instead of clusters.
 
 import t from 'tap'
-import { learnReference } from '../../lib/explore/analysis/index.js'
-import { UpdateTrials } from '../../lib/explore/runner/updates/update-trials.js'
-import { RunScript } from '../explore/fake-run-builder.js'
+import { learnReference } from '../../lib/testing/explore/analysis/index.js'
+import { UpdateTrials } from '../../lib/testing/explore/runner/updates/update-trials.js'
+import { RunScript } from './explore/fake-run-builder.js'
 
 function runOf(created: string, updated?: object) {
   const script = new RunScript()

@@ -1,8 +1,8 @@
 // Tests which errors `explore` attributes to kabuki instead of to the user's input.
 
 import t from 'tap'
-import { internalFailureError, isInternalFailure } from '../../lib/explore/runner/internal-failures.js'
 import { ApiError } from '../../lib/testing/client.js'
+import { internalFailureError, isInternalFailure } from '../../lib/testing/explore/runner/internal-failures.js'
 
 const inFile = (cause: Error): Error => new Error(`crds: crd.yaml: ${cause.message}`, { cause })
 

@@ -1,7 +1,7 @@
 // Tests how much of `--for` the runs without faults may take, and which steps they then leave out.
 
 import t from 'tap'
-import { learningBudgetMs, StepLimit } from '../../lib/explore/runner/learning-budget.js'
+import { learningBudgetMs, StepLimit } from '../../lib/testing/explore/runner/learning-budget.js'
 
 const idle = { role: 'user', requests: [], commands: [] }
 const active = { ...idle, requests: [{ changed: true }] }

@@ -1,7 +1,7 @@
 // Tests that explore() rejects invalid options before a cluster starts.
 
 import t from 'tap'
-import { explore } from '../../lib/explore/runner/index.js'
+import { explore } from '../../lib/testing/explore/runner/index.js'
 
 const invalidOptions: [options: object, message: RegExp][] = [
   [{ plan: 'kill:*' }, /unknown option plan;/],

@@ -2,7 +2,7 @@
 
 import { Server } from 'node:net'
 import t from 'tap'
-import { runExploration } from '../../lib/explore/runner/run-exploration-phases.js'
+import { runExploration } from '../../lib/testing/explore/runner/run-exploration-phases.js'
 
 t.test('a system with one loopback address gets a notice about the addresses of pods', async t => {
   const options = { steps: [], command: [], program: { isolate: false }, signal: AbortSignal.abort() }

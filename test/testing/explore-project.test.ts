@@ -2,12 +2,12 @@
 
 import { join } from 'node:path'
 import t from 'tap'
-import { discoverProject, reviseProject } from '../../lib/explore/runner/discover-project.js'
-import { RejectedStepError } from '../../lib/explore/runner/explore-error.js'
-import { resolveOperatorSettings } from '../../lib/explore/runner/operator-settings.js'
-import { type ExploreStep, readWorkload } from '../../lib/explore/runner/read-workload.js'
+import { discoverProject, reviseProject } from '../../lib/testing/explore/runner/discover-project.js'
+import { RejectedStepError } from '../../lib/testing/explore/runner/explore-error.js'
+import { resolveOperatorSettings } from '../../lib/testing/explore/runner/operator-settings.js'
+import { type ExploreStep, readWorkload } from '../../lib/testing/explore/runner/read-workload.js'
 import { describeMissingImageFiles, findProjectAround, fromProject, type RunOptions, resolveVariables } from '../../lib/testing/index.js'
-import { hideTools, skipWithoutTools, withTools } from '../manifests/tools.js'
+import { hideTools, skipWithoutTools, withTools } from '../tools/manifests/tools.js'
 import { binding, crd, deployment, documents, fromField, kubebuilderConfig, object, role, site } from './operator-project-fixture.js'
 
 hideTools(t)

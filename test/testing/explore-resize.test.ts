@@ -1,8 +1,8 @@
 // Tests the fields that `--resize` changes, and the steps that it adds.
 
 import t from 'tap'
-import { expandVolumes, scaleBy } from '../../lib/explore/analysis/index.js'
-import { withResizeSteps } from '../../lib/explore/runner/resize-steps.js'
+import { expandVolumes, scaleBy } from '../../lib/testing/explore/analysis/index.js'
+import { withResizeSteps } from '../../lib/testing/explore/runner/resize-steps.js'
 
 const sampleOf = (spec: object) => ({ apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'web' }, spec })
 const schemaOf = (properties = {}) => ({ properties: { spec: { properties } } })

@@ -2,10 +2,10 @@
 
 import { join } from 'node:path'
 import t from 'tap'
-import { excerptLog } from '../../lib/explore/runner/explore-error.js'
-import { explore } from '../../lib/explore/runner/index.js'
-import { readWorkload } from '../../lib/explore/runner/read-workload.js'
-import { hideTools } from '../manifests/tools.js'
+import { excerptLog } from '../../lib/testing/explore/runner/explore-error.js'
+import { explore } from '../../lib/testing/explore/runner/index.js'
+import { readWorkload } from '../../lib/testing/explore/runner/read-workload.js'
+import { hideTools } from '../tools/manifests/tools.js'
 
 hideTools(t)
 

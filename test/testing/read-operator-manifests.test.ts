@@ -3,7 +3,7 @@
 import t from 'tap'
 import { webhooksOf } from '../../lib/testing/run/apply-installation.js'
 import { type InstallOptions, kindAndName, readInstallation } from '../../lib/testing/run/read-installation.js'
-import { hideTools } from '../manifests/tools.js'
+import { hideTools } from '../tools/manifests/tools.js'
 
 hideTools(t)
 

@@ -25,10 +25,9 @@ const of = (layer: string, names: string): string[] => names.match(/\S+/g)?.map(
 
 /** The layers, from the bottom up. The rows of `layout` follow this order, so no layer imports a higher one. */
 export const layers: readonly string[] = [
-  ...['runtime', 'io', 'store', 'kubernetes', 'topology', 'containers', 'monitoring', 'faults', 'history'].map(name => `lib/${name}`),
-  ...['manifests', 'findings', 'checkers', 'sim-command', 'chaos', 'user-actors', 'dashboard'].map(name => `lib/${name}`),
+  ...['runtime', 'io', 'store', 'kubernetes', 'containers', 'faults', 'observability', 'tools'].map(name => `lib/${name}`),
   'actors',
-  ...['simulation', 'cluster', 'testing', 'explore'].map(name => `lib/${name}`),
+  ...['hosts', 'testing'].map(name => `lib/${name}`),
   ...['lib', 'bin', 'build', 'examples', 'bench', 'test']
 ]
 
@@ -219,7 +218,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/kubernetes/proxy': { imports: component },
   'lib/kubernetes/fabric': { imports: [...component, 'lib/kubernetes/proxy'] },
-  'lib/topology': {
+  'lib/kubernetes/topology': {
     imports: [...base, ...of('kubernetes', 'feature-gates names network')],
     types: [
       'lib/runtime/supervisor',
@@ -239,7 +238,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/containers/shell': { imports: ports, types: ['lib/kubernetes/kubelet'] },
   'lib/containers/directories': { imports: ['lib/runtime/std', 'lib/runtime/threads'], types: ['lib/kubernetes/kubelet'], node: true },
-  'lib/containers/host-program': { imports: ports, types: ['lib/kubernetes/kubelet', 'lib/topology'] },
+  'lib/containers/host-program': { imports: ports, types: ['lib/kubernetes/kubelet', 'lib/kubernetes/topology'] },
   'lib/containers/host-program/node': {
     imports: [...realPorts, ...of('containers', 'host-program directories')],
     types: ['lib/kubernetes/kubelet'],
@@ -267,7 +266,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/containers/images': {
     imports: [...component, ...of('containers', 'registry shell host-program')],
-    types: ['lib/kubernetes/kubelet', 'lib/topology']
+    types: ['lib/kubernetes/kubelet', 'lib/kubernetes/topology']
   },
   'lib/containers/runtime': { imports: [...component, 'lib/containers/registry'], types: ['lib/kubernetes/kubelet'] },
   'lib/containers/runtime/node': { imports: [...realPorts, ...of('containers', 'runtime directories')], node: true },
@@ -302,10 +301,6 @@ export const layout: Readonly<Record<string, Folder>> = {
     node: true
   },
 
-  'lib/monitoring': {
-    imports: [...ports, ...of('store', 'etcd member'), ...of('kubernetes', 'feature-gates object client'), 'lib/topology'],
-    types: of('kubernetes', 'scheduler controllers')
-  },
   'lib/faults': {
     imports: [...base, ...of('kubernetes', 'names object')],
     types: ['lib/runtime/trace', ...of('kubernetes', 'apiserver kubelet')]
@@ -316,66 +311,76 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/faults/threads': { imports: [...base, 'lib/runtime/threads', 'lib/faults'], types: ['lib/runtime/trace'], node: true },
 
-  'lib/history/why': { imports: ['lib/runtime/std', 'lib/kubernetes/names'], types: of('runtime', 'trace actor') },
-  'lib/history/cluster': { imports: [...of('runtime', 'std trace'), 'lib/store/storage', 'lib/history/why'] },
-  'lib/history/otlp': { imports: ['lib/runtime/std', ...of('history', 'why cluster')], types: ['lib/runtime/trace'] },
-  'lib/history/story': {
-    imports: ['lib/runtime/std', ...of('kubernetes', 'names object health'), ...of('history', 'why cluster')],
+  'lib/observability/monitoring': {
+    imports: [...ports, ...of('store', 'etcd member'), ...of('kubernetes', 'feature-gates object client'), 'lib/kubernetes/topology'],
+    types: of('kubernetes', 'scheduler controllers')
+  },
+  'lib/observability/history/why': { imports: ['lib/runtime/std', 'lib/kubernetes/names'], types: of('runtime', 'trace actor') },
+  'lib/observability/history/cluster': { imports: [...of('runtime', 'std trace'), 'lib/store/storage', 'lib/observability/history/why'] },
+  'lib/observability/history/otlp': {
+    imports: ['lib/runtime/std', ...of('observability/history', 'why cluster')],
+    types: ['lib/runtime/trace']
+  },
+  'lib/observability/history/story': {
+    imports: ['lib/runtime/std', ...of('kubernetes', 'names object health'), ...of('observability/history', 'why cluster')],
     types: ['lib/runtime/trace']
   },
 
-  'lib/manifests': { imports: ['lib/runtime/std', ...of('kubernetes', 'feature-gates names object yaml')] },
-  'lib/manifests/node': { imports: ['lib/runtime/std', ...of('kubernetes', 'feature-gates object'), 'lib/manifests'], node: true },
-  'lib/findings': { imports: ['lib/runtime/std'] },
-  'lib/findings/node': { imports: ['lib/runtime/std', 'lib/findings'], node: true },
-  'lib/checkers': { imports: [...base, 'lib/runtime/trace', ...of('store', 'storage mvcc'), ...api] },
-  'lib/sim-command/workloads': {
-    imports: [...ports, 'lib/runtime/sim', 'lib/io/simulated', ...state, ...api, 'lib/kubernetes/client', 'lib/checkers']
+  'lib/tools/manifests': { imports: ['lib/runtime/std', ...of('kubernetes', 'feature-gates names object yaml')] },
+  'lib/tools/manifests/node': {
+    imports: ['lib/runtime/std', ...of('kubernetes', 'feature-gates object'), 'lib/tools/manifests'],
+    node: true
   },
-  'lib/sim-command/search': {
-    imports: [...base, 'lib/checkers', 'lib/sim-command/workloads'],
+  'lib/tools/findings': { imports: ['lib/runtime/std'] },
+  'lib/tools/findings/node': { imports: ['lib/runtime/std', 'lib/tools/findings'], node: true },
+  'lib/tools/checkers': { imports: [...base, 'lib/runtime/trace', ...of('store', 'storage mvcc'), ...api] },
+  'lib/tools/sim-command/workloads': {
+    imports: [...ports, 'lib/runtime/sim', 'lib/io/simulated', ...state, ...api, 'lib/kubernetes/client', 'lib/tools/checkers']
+  },
+  'lib/tools/sim-command/search': {
+    imports: [...base, 'lib/tools/checkers', 'lib/tools/sim-command/workloads'],
     types: of('runtime', 'sim threads'),
     node: true
   },
-  'lib/chaos/probe': {
+  'lib/tools/chaos/probe': {
     imports: [...base, 'lib/io/dns', ...of('kubernetes', 'container-environment kinds network proxy')],
     types: ['lib/io/sockets', 'lib/kubernetes/kubelet']
   },
-  'lib/chaos/clients': { imports: ['lib/runtime/actor'], types: ['lib/io/http'] },
-  'lib/chaos/diagnosis': {
-    imports: ['lib/kubernetes/container-environment', 'lib/kubernetes/health', 'lib/kubernetes/object', 'lib/chaos/probe'],
+  'lib/tools/chaos/clients': { imports: ['lib/runtime/actor'], types: ['lib/io/http'] },
+  'lib/tools/chaos/diagnosis': {
+    imports: ['lib/kubernetes/container-environment', 'lib/kubernetes/health', 'lib/kubernetes/object', 'lib/tools/chaos/probe'],
     types: ['lib/runtime/trace', 'lib/kubernetes/kinds']
   },
-  'lib/chaos/experiment': {
+  'lib/tools/chaos/experiment': {
     imports: [
-      'lib/history/why',
+      'lib/observability/history/why',
       'lib/kubernetes/container-environment',
-      'lib/chaos/diagnosis',
-      'lib/chaos/clients',
+      'lib/tools/chaos/diagnosis',
+      'lib/tools/chaos/clients',
       ...of('runtime', 'std'),
       ...of('kubernetes', 'feature-gates object yaml health client'),
       'lib/faults',
-      'lib/checkers',
-      'lib/chaos/probe',
-      'lib/manifests',
-      'lib/findings',
-      'lib/topology'
+      'lib/tools/checkers',
+      'lib/tools/chaos/probe',
+      'lib/tools/manifests',
+      'lib/tools/findings',
+      'lib/kubernetes/topology'
     ],
     types: ['lib/runtime/trace', 'lib/kubernetes/kinds']
   },
-  'lib/chaos/scenarios': {
+  'lib/tools/chaos/scenarios': {
     imports: [
       'lib/kubernetes/container-environment',
       'lib/runtime/std',
       ...of('kubernetes', 'object yaml names network'),
       'lib/io/sockets',
-      ...of('chaos', 'probe diagnosis experiment'),
-      'lib/manifests',
-      'lib/findings'
+      ...of('tools/chaos', 'probe diagnosis experiment'),
+      'lib/tools/manifests',
+      'lib/tools/findings'
     ],
     types: ['lib/runtime/trace', 'lib/kubernetes/kinds']
   },
-  'lib/chaos/runner': {
+  'lib/tools/chaos/runner': {
     imports: [
       'lib/io/api-transport/node',
       'lib/runtime/pool',
@@ -385,100 +390,109 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...api,
       ...of('kubernetes', 'health client'),
       'lib/faults',
-      'lib/chaos/probe',
-      'lib/checkers',
-      'lib/sim-command/workloads',
-      'lib/chaos/experiment',
-      'lib/manifests',
-      'lib/manifests/node',
-      'lib/findings',
-      'lib/findings/node',
+      'lib/tools/chaos/probe',
+      'lib/tools/checkers',
+      'lib/tools/sim-command/workloads',
+      'lib/tools/chaos/experiment',
+      'lib/tools/manifests',
+      'lib/tools/manifests/node',
+      'lib/tools/findings',
+      'lib/tools/findings/node',
       'lib/runtime/threads',
       'lib/kubernetes/yaml',
       'lib/containers/directories',
-      'lib/chaos/scenarios'
+      'lib/tools/chaos/scenarios'
     ],
-    types: ['lib/chaos/diagnosis'],
+    types: ['lib/tools/chaos/diagnosis'],
     node: true
   },
 
-  'lib/user-actors/entry-point': { imports: base },
-  'lib/user-actors/fault-steps': { imports: base, types: ['lib/runtime/sim', 'lib/faults/sim'] },
-  'lib/user-actors': {
-    imports: [...base, 'lib/io/disk', 'lib/faults', 'lib/faults/sim', 'lib/checkers', ...of('user-actors', 'entry-point fault-steps')],
+  'lib/tools/user-actors/entry-point': { imports: base },
+  'lib/tools/user-actors/fault-steps': { imports: base, types: ['lib/runtime/sim', 'lib/faults/sim'] },
+  'lib/tools/user-actors': {
+    imports: [
+      ...base,
+      'lib/io/disk',
+      'lib/faults',
+      'lib/faults/sim',
+      'lib/tools/checkers',
+      ...of('tools/user-actors', 'entry-point fault-steps')
+    ],
     types: ['lib/runtime/sim']
   },
-  'lib/user-actors/search': {
-    imports: [...base, 'lib/faults', 'lib/user-actors', 'lib/user-actors/fault-steps'],
+  'lib/tools/user-actors/search': {
+    imports: [...base, 'lib/faults', 'lib/tools/user-actors', 'lib/tools/user-actors/fault-steps'],
     types: ['lib/runtime/sim']
   },
-  'lib/user-actors/controller': {
-    imports: [...base, ...of('kubernetes', 'object client'), 'lib/user-actors'],
-    types: ['lib/kubernetes/controllers', 'lib/user-actors/entry-point']
+  'lib/tools/user-actors/controller': {
+    imports: [...base, ...of('kubernetes', 'object client'), 'lib/tools/user-actors'],
+    types: ['lib/kubernetes/controllers', 'lib/tools/user-actors/entry-point']
   },
-  'lib/user-actors/node': { imports: ['lib/runtime/std', 'lib/user-actors'], packages: ['acorn', 'sucrase'], node: true },
-  'lib/user-actors/threads': {
+  'lib/tools/user-actors/node': { imports: ['lib/runtime/std', 'lib/tools/user-actors'], packages: ['acorn', 'sucrase'], node: true },
+  'lib/tools/user-actors/threads': {
     imports: [
       ...base,
       'lib/runtime/threads',
       'lib/io/disk/node',
       'lib/faults',
       'lib/faults/threads',
-      'lib/user-actors',
-      'lib/user-actors/node'
+      'lib/tools/user-actors',
+      'lib/tools/user-actors/node'
     ],
     types: ['lib/runtime/trace'],
     node: true
   },
 
-  'lib/dashboard/actions': { imports: ['lib/faults', 'lib/kubernetes/names'] },
-  'lib/dashboard/manifests': { imports: [...base, ...of('kubernetes', 'object client yaml'), 'lib/dashboard/actions', 'lib/manifests'] },
-  'lib/dashboard/stream': { imports: ['lib/runtime/std', 'lib/runtime/trace'] },
-  'lib/dashboard/live': {
+  'lib/tools/dashboard/actions': { imports: ['lib/faults', 'lib/kubernetes/names'] },
+  'lib/tools/dashboard/manifests': {
+    imports: [...base, ...of('kubernetes', 'object client yaml'), 'lib/tools/dashboard/actions', 'lib/tools/manifests']
+  },
+  'lib/tools/dashboard/stream': { imports: ['lib/runtime/std', 'lib/runtime/trace'] },
+  'lib/tools/dashboard/live': {
     imports: [
       ...ports,
       'lib/runtime/trace',
       'lib/store/storage',
       ...of('kubernetes', 'object client apiserver'),
-      'lib/history/cluster',
-      ...of('dashboard', 'actions manifests stream')
+      'lib/observability/history/cluster',
+      ...of('tools/dashboard', 'actions manifests stream')
     ]
   },
-  'lib/dashboard/playground': {
+  'lib/tools/dashboard/playground': {
     imports: [
       ...base,
       ...of('runtime', 'trace sim'),
       'lib/faults',
       'lib/faults/sim',
-      'lib/user-actors',
-      'lib/user-actors/fault-steps',
-      'lib/history/cluster',
-      ...of('dashboard', 'actions manifests')
+      'lib/tools/user-actors',
+      'lib/tools/user-actors/fault-steps',
+      'lib/observability/history/cluster',
+      ...of('tools/dashboard', 'actions manifests')
     ],
-    types: ['lib/chaos/experiment']
+    types: ['lib/tools/chaos/experiment']
   },
-  'lib/dashboard/views': {
+  'lib/tools/dashboard/views': {
     imports: [
       'lib/runtime/std',
       ...of('runtime', 'std trace'),
       ...api,
       ...of('kubernetes', 'health scheduler'),
-      ...of('history', 'why cluster story'),
-      'lib/dashboard/actions'
+      ...of('observability/history', 'why cluster story'),
+      'lib/tools/dashboard/actions'
     ],
     types: ['lib/runtime/actor']
   },
   // This folder runs in browsers, which have promises and clocks but no Node APIs.
-  'lib/dashboard/web': {
+  'lib/tools/dashboard/web': {
     imports: [
       ...of('runtime', 'std trace'),
       'lib/faults',
-      'lib/chaos/probe',
-      'lib/sim-command/workloads',
-      'lib/chaos/experiment',
-      'lib/user-actors',
-      ...of('history', 'why cluster story'),
-      ...of('dashboard', 'actions stream playground views')
+      'lib/tools/chaos/probe',
+      'lib/tools/sim-command/workloads',
+      'lib/tools/chaos/experiment',
+      'lib/tools/user-actors',
+      ...of('observability/history', 'why cluster story'),
+      ...of('tools/dashboard', 'actions stream playground views')
     ],
     types: ['lib/runtime/actor'],
     packages: ['preact', '@preact/signals', '@xterm/xterm', '@xterm/addon-fit', 'msgpackr', 'yaml'],
@@ -492,15 +506,15 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('store', 'storage raft member etcd etcd-storage'),
       ...of('kubernetes', 'apiserver controllers scheduler kubelet proxy fabric'),
       ...of('containers', 'runtime pod-network runc shell host-program js-module images stand-in node-runtimes'),
-      ...of('chaos', 'probe clients'),
-      'lib/user-actors/controller',
-      'lib/dashboard/live',
-      'lib/topology',
-      'lib/monitoring'
+      ...of('tools/chaos', 'probe clients'),
+      'lib/tools/user-actors/controller',
+      'lib/tools/dashboard/live',
+      'lib/kubernetes/topology',
+      'lib/observability/monitoring'
     ],
-    types: ['lib/user-actors', 'lib/runtime/trace']
+    types: ['lib/tools/user-actors', 'lib/runtime/trace']
   },
-  'lib/simulation/experiment': {
+  'lib/hosts/simulator/experiment': {
     imports: [
       'lib/kubernetes/volumes',
       'lib/kubernetes/network',
@@ -509,59 +523,59 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('kubernetes', 'feature-gates health client kubelet'),
       'lib/faults',
       'lib/faults/sim',
-      'lib/chaos/probe',
-      'lib/chaos/experiment',
-      ...of('history', 'why cluster'),
-      'lib/topology'
+      'lib/tools/chaos/probe',
+      'lib/tools/chaos/experiment',
+      ...of('observability/history', 'why cluster'),
+      'lib/kubernetes/topology'
     ],
     types: ['actors', 'lib/runtime/sim', 'lib/io/sockets', 'lib/runtime/trace', ...of('kubernetes', 'object kinds')]
   },
-  'lib/simulation/node': {
+  'lib/hosts/simulator/node': {
     imports: [
-      'lib/chaos/runner',
-      'lib/chaos/scenarios',
+      'lib/tools/chaos/runner',
+      'lib/tools/chaos/scenarios',
       ...of('runtime', 'actor threads'),
       ...of('kubernetes', 'feature-gates health client controllers'),
       'lib/io/resources/node',
       'lib/faults/sim',
-      'lib/chaos/probe',
-      'lib/sim-command/workloads',
-      'lib/chaos/experiment',
-      'lib/user-actors',
-      ...of('user-actors', 'fault-steps search'),
-      'lib/history/cluster',
-      'lib/topology',
-      'lib/simulation/experiment',
+      'lib/tools/chaos/probe',
+      'lib/tools/sim-command/workloads',
+      'lib/tools/chaos/experiment',
+      'lib/tools/user-actors',
+      ...of('tools/user-actors', 'fault-steps search'),
+      'lib/observability/history/cluster',
+      'lib/kubernetes/topology',
+      'lib/hosts/simulator/experiment',
       'actors'
     ],
     types: [...of('runtime', 'trace sim'), 'lib/kubernetes/object', 'lib/faults'],
     node: true
   },
   // This folder runs in web workers.
-  'lib/simulation/web': {
+  'lib/hosts/simulator/web': {
     imports: [
       'lib/runtime/trace',
       'lib/kubernetes/controllers',
-      'lib/sim-command/workloads',
-      'lib/chaos/experiment',
-      'lib/user-actors',
-      'lib/history/cluster',
-      'lib/dashboard/playground',
-      'lib/topology',
-      'lib/simulation/experiment',
+      'lib/tools/sim-command/workloads',
+      'lib/tools/chaos/experiment',
+      'lib/tools/user-actors',
+      'lib/observability/history/cluster',
+      'lib/tools/dashboard/playground',
+      'lib/kubernetes/topology',
+      'lib/hosts/simulator/experiment',
       'actors'
     ],
     packages: ['msgpackr'],
     node: true
   },
-  'lib/cluster/namespaces': {
+  'lib/hosts/threads/namespaces': {
     imports: ['lib/runtime/threads', ...of('io', 'network namespace/node'), ...of('containers', 'directories runc/cgroups')],
     types: ['lib/io/sockets'],
     node: true
   },
-  'lib/cluster': {
+  'lib/hosts/threads': {
     imports: [
-      'lib/cluster/namespaces',
+      'lib/hosts/threads/namespaces',
       ...realPorts,
       'lib/runtime/protobuf',
       ...of('store', 'wal member etcd-storage'),
@@ -570,16 +584,16 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('containers', 'registry host-program pod-network/node runtime/node runc/node shell/node host-program/node js-module/node'),
       'lib/faults',
       'lib/faults/threads',
-      'lib/history/why',
-      ...of('chaos', 'probe clients experiment runner'),
-      'lib/topology',
-      'lib/monitoring'
+      'lib/observability/history/why',
+      ...of('tools/chaos', 'probe clients experiment runner'),
+      'lib/kubernetes/topology',
+      'lib/observability/monitoring'
     ],
     types: [
       'lib/runtime/trace',
       'lib/store/storage',
       ...of('kubernetes', 'kinds client apiserver kubelet'),
-      'lib/user-actors/entry-point',
+      'lib/tools/user-actors/entry-point',
       'actors'
     ],
     parts:
@@ -597,46 +611,53 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('io', 'api-transport/node control/node crypto/node/x509 dns dns/node network process/node namespace/node'),
       ...of('kubernetes', 'container-environment exec feature-gates object yaml'),
       'lib/faults',
-      'lib/checkers',
-      'lib/topology',
-      'lib/cluster',
-      'lib/manifests',
-      'lib/manifests/node'
+      'lib/tools/checkers',
+      'lib/kubernetes/topology',
+      'lib/hosts/threads',
+      'lib/tools/manifests',
+      'lib/tools/manifests/node'
     ],
     types: of('kubernetes', 'apiserver kinds'),
     node: true
   },
-  'lib/explore/analysis': {
-    imports: ['lib/runtime/std', 'lib/runtime/trace', 'lib/kubernetes/object', 'lib/findings'],
+  'lib/testing/explore/analysis': {
+    imports: ['lib/runtime/std', 'lib/runtime/trace', 'lib/kubernetes/object', 'lib/tools/findings'],
     types: of('kubernetes', 'apiserver kinds')
   },
-  'lib/explore/runner': {
+  'lib/testing/explore/runner': {
     imports: [
       'lib/runtime/pool',
       'lib/runtime/std',
       'lib/runtime/threads',
       'lib/io/control/node',
       ...of('kubernetes', 'object yaml'),
-      'lib/checkers',
-      'lib/cluster',
+      'lib/tools/checkers',
+      'lib/hosts/threads',
       'lib/testing',
-      'lib/explore/analysis',
-      'lib/manifests',
-      'lib/manifests/node',
-      'lib/findings/node'
+      'lib/testing/explore/analysis',
+      'lib/tools/manifests',
+      'lib/tools/manifests/node',
+      'lib/tools/findings/node'
     ],
     types: ['lib/kubernetes/apiserver'],
     node: true
   },
   // The package's public entry point.
   lib: {
-    imports: ['lib/runtime/threads', 'lib/io/control/node', 'lib/faults/threads', 'lib/cluster', 'lib/testing', 'lib/explore/runner'],
+    imports: [
+      'lib/runtime/threads',
+      'lib/io/control/node',
+      'lib/faults/threads',
+      'lib/hosts/threads',
+      'lib/testing',
+      'lib/testing/explore/runner'
+    ],
     types: ['lib/kubernetes/scheduler', 'lib/faults'],
     node: true
   },
   bin: {
     imports: [
-      'lib/manifests',
+      'lib/tools/manifests',
       ...component,
       ...of('runtime', 'threads sim trace'),
       'lib/io/control/node',
@@ -644,27 +665,27 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/io/namespace/node',
       ...of('containers', 'images registry image-store image-store/node'),
       'lib/faults',
-      'lib/history/why',
-      'lib/chaos/probe',
-      'lib/checkers',
-      'lib/sim-command/workloads',
-      ...of('chaos', 'experiment scenarios'),
-      'lib/explore/analysis',
-      'lib/sim-command/search',
-      'lib/chaos/runner',
-      'lib/user-actors',
-      ...of('user-actors', 'node controller threads fault-steps search'),
-      ...of('history', 'cluster otlp story'),
-      ...of('dashboard', 'stream playground'),
-      'lib/topology',
-      'lib/simulation/node',
-      'lib/cluster/namespaces',
-      'lib/cluster',
+      'lib/observability/history/why',
+      'lib/tools/chaos/probe',
+      'lib/tools/checkers',
+      'lib/tools/sim-command/workloads',
+      ...of('tools/chaos', 'experiment scenarios'),
+      'lib/testing/explore/analysis',
+      'lib/tools/sim-command/search',
+      'lib/tools/chaos/runner',
+      'lib/tools/user-actors',
+      ...of('tools/user-actors', 'node controller threads fault-steps search'),
+      ...of('observability/history', 'cluster otlp story'),
+      ...of('tools/dashboard', 'stream playground'),
+      'lib/kubernetes/topology',
+      'lib/hosts/simulator/node',
+      'lib/hosts/threads/namespaces',
+      'lib/hosts/threads',
       'lib/testing',
-      'lib/explore/runner',
-      'lib/manifests/node',
-      'lib/findings',
-      'lib/findings/node'
+      'lib/testing/explore/runner',
+      'lib/tools/manifests/node',
+      'lib/tools/findings',
+      'lib/tools/findings/node'
     ],
     types: ['lib/store/member', 'lib/kubernetes/proxy'],
     packages: ['commander'],
@@ -678,11 +699,11 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...api,
       ...of('kubernetes', 'openapi controllers'),
       'lib/faults',
-      'lib/user-actors/entry-point',
-      ...of('dashboard', 'playground views'),
-      'lib/topology',
+      'lib/tools/user-actors/entry-point',
+      ...of('tools/dashboard', 'playground views'),
+      'lib/kubernetes/topology',
       'actors',
-      'lib/cluster',
+      'lib/hosts/threads',
       'lib/testing'
     ],
     packages: ['esbuild', '@grpc/proto-loader', 'yaml'],
@@ -720,8 +741,8 @@ export const otherEntryPoints: Readonly<Record<string, { readonly files: readonl
     reason: 'the build bundles only the commands of just-bash that the shell uses'
   },
   bin: { files: [], reason: 'commands are never imported' },
-  'lib/dashboard/web': { files: [], reason: 'the dashboard is bundled for browsers and never imported' },
-  'lib/simulation/web': { files: [], reason: 'workers are bundled for browsers and never imported' },
+  'lib/tools/dashboard/web': { files: [], reason: 'the dashboard is bundled for browsers and never imported' },
+  'lib/hosts/simulator/web': { files: [], reason: 'workers are bundled for browsers and never imported' },
   build: {
     files: ['images/local-test-registry', 'kubectl-helm-binaries', 'emulated-machines/index'],
     reason: 'benchmarks use the same programs, images and machines as tests'
@@ -762,7 +783,7 @@ export interface Exception {
 
 export const bannedExceptions: readonly Exception[] = [
   {
-    file: 'lib/user-actors/forbidden-globals.ts',
+    file: 'lib/tools/user-actors/forbidden-globals.ts',
     words: ['Date', 'globalThis'],
     reason: 'it creates the replacements for these globals in a user’s code'
   },

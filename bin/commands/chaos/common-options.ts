@@ -1,7 +1,7 @@
 // What the three uses of `kabuki chaos run` share.
 
 import * as path from 'node:path'
-import { ManifestReader } from '../../../lib/manifests/node/index.js'
+import { ManifestReader } from '../../../lib/tools/manifests/node/index.js'
 import { writeError } from '../../output.js'
 import type { CommandOptions } from '../control-client.js'
 import type { AcceptFlags } from '../findings.js'

@@ -3,8 +3,8 @@
 
 import { get, type IncomingMessage } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { LagTracker, lagMsMax, StreamReader } from '../../../lib/dashboard/stream/index.js'
-import { FaultImpactTracker } from '../../../lib/history/story/index.js'
+import { FaultImpactTracker } from '../../../lib/observability/history/story/index.js'
+import { LagTracker, lagMsMax, StreamReader } from '../../../lib/tools/dashboard/stream/index.js'
 import { lagLine } from '../../format/fault-report.js'
 
 const retryMs = 200

@@ -2,15 +2,15 @@
 
 import * as path from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { type ClusterOptionName, type Experiment, ExperimentError, formatProblemAt } from '../../../lib/chaos/experiment/index.js'
-import type { TargetCluster } from '../../../lib/chaos/runner/index.js'
-import type { ClusterOptions } from '../../../lib/cluster/index.js'
+import type { ClusterOptions } from '../../../lib/hosts/threads/index.js'
 import type { StartOptions } from '../../../lib/testing/index.js'
+import { type ClusterOptionName, type Experiment, ExperimentError, formatProblemAt } from '../../../lib/tools/chaos/experiment/index.js'
+import type { TargetCluster } from '../../../lib/tools/chaos/runner/index.js'
 import { describeError } from '../../output.js'
 import { readStartOptions } from '../up/start-cluster-options.js'
 import { startTarget, type TargetOptions, withDefaults } from './target-cluster.js'
 
-/** This fails to compile if an option of `startCluster` has no row in lib/chaos/experiment/cluster-options.ts. */
+/** This fails to compile if an option of `startCluster` has no row in lib/tools/chaos/experiment/cluster-options.ts. */
 type FileOptions<Names extends ClusterOptionName = keyof StartOptions> = Pick<StartOptions, Names & keyof StartOptions>
 
 /** Throws an ExperimentError if the options are invalid. */

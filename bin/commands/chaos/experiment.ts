@@ -2,6 +2,8 @@
 
 import { writeFileSync } from 'node:fs'
 import * as path from 'node:path'
+import { loadSimulatedExperiment } from '../../../lib/hosts/simulator/node/index.js'
+import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
 import {
   type Experiment,
   ExperimentError,
@@ -19,11 +21,9 @@ import {
   renderHtmlReport,
   reportLines,
   seedDefault
-} from '../../../lib/chaos/experiment/index.js'
-import { controlsOf, readExperimentFile, runAndJudge, SimulationRecording } from '../../../lib/chaos/runner/index.js'
-import { exitCodeOf } from '../../../lib/findings/index.js'
-import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
-import { loadSimulatedExperiment } from '../../../lib/simulation/node/index.js'
+} from '../../../lib/tools/chaos/experiment/index.js'
+import { controlsOf, readExperimentFile, runAndJudge, SimulationRecording } from '../../../lib/tools/chaos/runner/index.js'
+import { exitCodeOf } from '../../../lib/tools/findings/index.js'
 import { TraceFile } from '../../format/trace-file.js'
 import { Interruption } from '../../interrupt-signals.js'
 import { describeError, exitWhenWritten, printError, write, writeError } from '../../output.js'

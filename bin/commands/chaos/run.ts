@@ -2,12 +2,19 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
-import { formatProbeReport } from '../../../lib/chaos/probe/index.js'
-import { type ChaosRound, type LiveProbe, LiveRun, observeRun } from '../../../lib/chaos/runner/index.js'
-import { countViolations, encodeApiHistory, historyRecords, renderViolationReport } from '../../../lib/checkers/index.js'
 import { warningLine } from '../../../lib/faults/index.js'
-import { acceptedLines, exitCodeOf, type Judgement, judge, unwrappedFieldLines, violationFindings } from '../../../lib/findings/index.js'
 import { formatCount, formatDuration, wrapText } from '../../../lib/runtime/std/index.js'
+import { formatProbeReport } from '../../../lib/tools/chaos/probe/index.js'
+import { type ChaosRound, type LiveProbe, LiveRun, observeRun } from '../../../lib/tools/chaos/runner/index.js'
+import { countViolations, encodeApiHistory, historyRecords, renderViolationReport } from '../../../lib/tools/checkers/index.js'
+import {
+  acceptedLines,
+  exitCodeOf,
+  type Judgement,
+  judge,
+  unwrappedFieldLines,
+  violationFindings
+} from '../../../lib/tools/findings/index.js'
 import { formatTable } from '../../format/table.js'
 import { writeTrace } from '../../format/trace-file.js'
 import { Interruption } from '../../interrupt-signals.js'

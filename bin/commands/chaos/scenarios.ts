@@ -2,8 +2,12 @@
 
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
-import { seedDefault } from '../../../lib/chaos/experiment/index.js'
-import { loadWorkload, readApplication, runScenarios, traceFileIn } from '../../../lib/chaos/runner/index.js'
+import { resolveImage } from '../../../lib/containers/images/index.js'
+import { loadSimulatorHost } from '../../../lib/hosts/simulator/node/index.js'
+import { quoteShellArg } from '../../../lib/hosts/threads/index.js'
+import { formatCount, formatDuration, toPrintable, wrapText } from '../../../lib/runtime/std/index.js'
+import { seedDefault } from '../../../lib/tools/chaos/experiment/index.js'
+import { loadWorkload, readApplication, runScenarios, traceFileIn } from '../../../lib/tools/chaos/runner/index.js'
 import {
   convertCustomWorkloads,
   formatScenariosJunit,
@@ -17,15 +21,11 @@ import {
   scenariosReportOf,
   scenariosText,
   workloadsOf
-} from '../../../lib/chaos/scenarios/index.js'
-import { quoteShellArg } from '../../../lib/cluster/index.js'
-import { resolveImage } from '../../../lib/containers/images/index.js'
-import { exitCodeOf } from '../../../lib/findings/index.js'
-import { writePrivateFile } from '../../../lib/findings/node/index.js'
-import { isInstalled } from '../../../lib/manifests/index.js'
-import { describeSource } from '../../../lib/manifests/node/index.js'
-import { formatCount, formatDuration, toPrintable, wrapText } from '../../../lib/runtime/std/index.js'
-import { loadSimulatorHost } from '../../../lib/simulation/node/index.js'
+} from '../../../lib/tools/chaos/scenarios/index.js'
+import { exitCodeOf } from '../../../lib/tools/findings/index.js'
+import { writePrivateFile } from '../../../lib/tools/findings/node/index.js'
+import { isInstalled } from '../../../lib/tools/manifests/index.js'
+import { describeSource } from '../../../lib/tools/manifests/node/index.js'
 import { formatTable } from '../../format/table.js'
 import { Interruption } from '../../interrupt-signals.js'
 import { describeError, exitWhenWritten, printError, write, writeError } from '../../output.js'

@@ -1,10 +1,10 @@
 // Finds or starts the cluster that `kabuki chaos run` injects faults into.
 
-import type { TargetCluster } from '../../../lib/chaos/runner/index.js'
-import { advanceClockInSteps, Cluster, handleControlRequest, kabukiCommand } from '../../../lib/cluster/index.js'
+import { advanceClockInSteps, Cluster, handleControlRequest, kabukiCommand } from '../../../lib/hosts/threads/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../../lib/io/control/node/index.js'
+import { defaultClusterConfig } from '../../../lib/kubernetes/topology/index.js'
 import { ClusterProcess, type StartOptions, startClusterIn } from '../../../lib/testing/index.js'
-import { defaultClusterConfig } from '../../../lib/topology/index.js'
+import type { TargetCluster } from '../../../lib/tools/chaos/runner/index.js'
 import { withNpxPrefix, writeError } from '../../output.js'
 import { readStartOptions } from '../up/start-cluster-options.js'
 

@@ -1,10 +1,10 @@
 // `kabuki chaos … --wait` injects a fault and reports its effects until the cluster recovers or the time is up.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { FirstWrite } from '../../../lib/cluster/index.js'
-import { lagMsMax } from '../../../lib/dashboard/stream/index.js'
 import type { Fault, FaultList, Injected } from '../../../lib/faults/index.js'
-import { type FaultImpact, isSettled } from '../../../lib/history/story/index.js'
+import type { FirstWrite } from '../../../lib/hosts/threads/index.js'
+import { type FaultImpact, isSettled } from '../../../lib/observability/history/story/index.js'
+import { lagMsMax } from '../../../lib/tools/dashboard/stream/index.js'
 import { FaultReportLines, faultReportJson, milestoneLines, verdictLines } from '../../format/fault-report.js'
 import { Interruption } from '../../interrupt-signals.js'
 import { wrapOnTerminal } from '../../output.js'

@@ -1,10 +1,10 @@
 // Implements `kabuki controller add` and `kabuki controller remove`. The controller's file is compiled and checked
 // here. The cluster receives the code and never reads the file.
 
-import type { ControllerChanged, NewController } from '../../../lib/cluster/index.js'
-import { validateController } from '../../../lib/user-actors/controller/index.js'
-import { ModuleInstance } from '../../../lib/user-actors/index.js'
-import { compile, importCompiled } from '../../../lib/user-actors/node/index.js'
+import type { ControllerChanged, NewController } from '../../../lib/hosts/threads/index.js'
+import { validateController } from '../../../lib/tools/user-actors/controller/index.js'
+import { ModuleInstance } from '../../../lib/tools/user-actors/index.js'
+import { compile, importCompiled } from '../../../lib/tools/user-actors/node/index.js'
 import { type CommandOptions, callCluster, printResult } from '../control-client.js'
 
 const timeoutMs = 120_000

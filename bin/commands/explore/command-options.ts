@@ -1,9 +1,9 @@
 // Defines the options of `kabuki explore`.
 
 import { type Command, InvalidArgumentError, Option } from 'commander'
-import { jobsMax } from '../../../lib/explore/runner/index.js'
-import { exitCodeOf } from '../../../lib/findings/index.js'
 import { getOwn } from '../../../lib/runtime/std/index.js'
+import { jobsMax } from '../../../lib/testing/explore/runner/index.js'
+import { exitCodeOf } from '../../../lib/tools/findings/index.js'
 import {
   advanceMsMax,
   durationParser,

@@ -2,11 +2,17 @@
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { buildErrorReport, formatJunitReport, formatReportText, isLoggedError, type Report } from '../../../lib/explore/analysis/index.js'
-import { type ExploreOptions, exploreAndReport, isModule, isProject, toErrorDetails } from '../../../lib/explore/runner/index.js'
-import { exitCodeOf } from '../../../lib/findings/index.js'
 import { cacheFolder } from '../../../lib/runtime/platform/index.js'
 import { tuneForSustainedLoad } from '../../../lib/runtime/threads/index.js'
+import {
+  buildErrorReport,
+  formatJunitReport,
+  formatReportText,
+  isLoggedError,
+  type Report
+} from '../../../lib/testing/explore/analysis/index.js'
+import { type ExploreOptions, exploreAndReport, isModule, isProject, toErrorDetails } from '../../../lib/testing/explore/runner/index.js'
+import { exitCodeOf } from '../../../lib/tools/findings/index.js'
 import { emptyJunitFile } from '../../format/clear-junit-file.js'
 import { Interruption } from '../../interrupt-signals.js'
 import { describeError, exitWhenWritten, printError, withNpxPrefix, write, writeError } from '../../output.js'

@@ -4,7 +4,7 @@
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
 import { pathToFileURL } from 'node:url'
-import type { ExploreOptions } from '../../../lib/explore/runner/index.js'
+import type { ExploreOptions } from '../../../lib/testing/explore/runner/index.js'
 
 const exportNames = ['steps', 'setup', 'always', 'eventually', 'ignore', 'env', 'cluster'] as const
 

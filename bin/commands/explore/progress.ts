@@ -1,7 +1,7 @@
 // Prints the progress of `kabuki explore` on stderr: one status line, with findings and notices above it as they arrive.
 
-import type { ExploreProgress as Event } from '../../../lib/explore/runner/index.js'
 import { formatCount, formatDuration } from '../../../lib/runtime/std/index.js'
+import type { ExploreProgress as Event } from '../../../lib/testing/explore/runner/index.js'
 import { writeError } from '../../output.js'
 import { Progress } from '../../progress.js'
 

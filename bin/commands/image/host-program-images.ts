@@ -1,7 +1,7 @@
 // Manages images that are local programs. They are registered in a running cluster, not in the image cache.
 
 import * as path from 'node:path'
-import { type ListedProgram, type NamedProgram, quoteShellArg } from '../../../lib/cluster/index.js'
+import { type ListedProgram, type NamedProgram, quoteShellArg } from '../../../lib/hosts/threads/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../../lib/io/control/node/index.js'
 import { type CommandOptions, callCluster, printResult } from '../control-client.js'
 

@@ -1,7 +1,7 @@
 // `kabuki member` manages the kabuki processes that form one cluster on a real etcd.
 
 import * as fs from 'node:fs'
-import type { MemberRemoved } from '../../../lib/cluster/index.js'
+import type { MemberRemoved } from '../../../lib/hosts/threads/index.js'
 import type { MemberLine } from '../../../lib/kubernetes/health/index.js'
 import { formatTable } from '../../format/table.js'
 import { type CommandOptions, callCluster, printResult } from '../control-client.js'

@@ -1,7 +1,7 @@
 // Defines the subcommands of `kabuki node`.
 
 import { type Command, InvalidArgumentError } from 'commander'
-import type { MachineRoutes, NodeChanged, NodeOptions } from '../../../lib/cluster/index.js'
+import type { MachineRoutes, NodeChanged, NodeOptions } from '../../../lib/hosts/threads/index.js'
 import { isKabukiNodeName } from '../../../lib/kubernetes/names/index.js'
 import { dataDirOption, durationOption, durationParser, outputOption, timerMsMax } from '../../arguments.js'
 import type { CommandOptions } from '../control-client.js'

@@ -1,7 +1,7 @@
 // Implements `kabuki node remove` for a real node. It drains the node step by step until the node is removed or the timeout expires.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { DrainResult } from '../../../lib/cluster/index.js'
+import type { DrainResult } from '../../../lib/hosts/threads/index.js'
 import { formatDuration } from '../../../lib/runtime/std/index.js'
 import { Progress } from '../../progress.js'
 import { type CommandOptions, callCluster, printResult } from '../control-client.js'

@@ -1,7 +1,7 @@
 // `kabuki node join-command` prints only the join command on stdout. Instructions for the administrator go to stderr.
 
-import type { JoinCommand, JoinParams } from '../../../lib/cluster/index.js'
-import { addDataDirToCommands } from '../../../lib/cluster/index.js'
+import type { JoinCommand, JoinParams } from '../../../lib/hosts/threads/index.js'
+import { addDataDirToCommands } from '../../../lib/hosts/threads/index.js'
 import { standInLabel } from '../../../lib/kubernetes/names/index.js'
 import { withNpxPrefix, writeError } from '../../output.js'
 import { type CommandOptions, callCluster, printResult } from '../control-client.js'

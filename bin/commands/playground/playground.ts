@@ -1,9 +1,9 @@
 // `kabuki playground` serves the playground or writes it to a directory. It shows a cluster, a user's system, a simulation or a trace.
 
 import * as path from 'node:path'
-import { freePort } from '../../../lib/cluster/index.js'
-import { readLink } from '../../../lib/dashboard/playground/index.js'
+import { freePort } from '../../../lib/hosts/threads/index.js'
 import { openBrowser } from '../../../lib/runtime/platform/index.js'
+import { readLink } from '../../../lib/tools/dashboard/playground/index.js'
 import { Interruption } from '../../interrupt-signals.js'
 import { write } from '../../output.js'
 import { playgroundSite, serveSite, traceName, writeSite } from './static-site.js'

@@ -7,7 +7,7 @@ import * as path from 'node:path'
 import { pipeline, Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { constants, createBrotliCompress, createGzip } from 'node:zlib'
-import { compiledModuleName } from '../../../lib/user-actors/index.js'
+import { compiledModuleName } from '../../../lib/tools/user-actors/index.js'
 
 export type SiteFile = { readonly file: string } | { readonly text: string }
 

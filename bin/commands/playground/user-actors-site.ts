@@ -1,8 +1,8 @@
 // Builds the playground for a user's system, with the compiled system as one of its files.
 
-import { readLink } from '../../../lib/dashboard/playground/index.js'
-import { compiledModuleName, loadSystem, unsupportedFaultMessage } from '../../../lib/user-actors/index.js'
-import { compile, importCompiled } from '../../../lib/user-actors/node/index.js'
+import { readLink } from '../../../lib/tools/dashboard/playground/index.js'
+import { compiledModuleName, loadSystem, unsupportedFaultMessage } from '../../../lib/tools/user-actors/index.js'
+import { compile, importCompiled } from '../../../lib/tools/user-actors/node/index.js'
 import { describeError } from '../../output.js'
 import { loadBuiltSite, type SiteFile } from './static-site.js'
 

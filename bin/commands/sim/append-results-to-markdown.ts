@@ -5,8 +5,8 @@ import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
 import { arch, cpus } from 'node:os'
 import * as path from 'node:path'
 import { formatDuration } from '../../../lib/runtime/std/index.js'
-import { failureReasonsOf, formatRareEvent, hasSearchPassed, type SearchResult } from '../../../lib/sim-command/search/index.js'
-import { isFailing, replayCommandOf } from '../../../lib/sim-command/workloads/index.js'
+import { failureReasonsOf, formatRareEvent, hasSearchPassed, type SearchResult } from '../../../lib/tools/sim-command/search/index.js'
+import { isFailing, replayCommandOf } from '../../../lib/tools/sim-command/workloads/index.js'
 import { countSeeds, coverageTables, type FailureReport, formatSpeedRatio } from './summary.js'
 
 const fileHeader = `# Search record

@@ -1,7 +1,7 @@
 // Defines the options of `kabuki sim`.
 
 import { type Command, InvalidArgumentError } from 'commander'
-import type { WorkloadName } from '../../../lib/sim-command/workloads/index.js'
+import type { WorkloadName } from '../../../lib/tools/sim-command/workloads/index.js'
 import { durationParser, integerParser, outputOption, parseFilePath } from '../../arguments.js'
 import { withJunit } from './junit.js'
 import { type SimOptions, sim, workloadNames, workloadOf } from './sim.js'

@@ -1,8 +1,8 @@
 // Explains the first seed of each distinct failure while the search goes on. It takes the seeds in order, however the
 // threads finish them, so the same command always reports the same seeds.
 
-import { isFailing } from '../../../lib/sim-command/workloads/index.js'
-import type { SystemSeedResult } from '../../../lib/simulation/node/index.js'
+import type { SystemSeedResult } from '../../../lib/hosts/simulator/node/index.js'
+import { isFailing } from '../../../lib/tools/sim-command/workloads/index.js'
 import { shrunkSeedsMax } from './sim.js'
 
 export class FailureQueue<Report> {

@@ -4,20 +4,20 @@
 // In this order, an obvious bug is reported with the seeds that find it, and a subtle bug is reported without waiting
 // for all seeds.
 
-import { formatDuration } from '../../../lib/runtime/std/index.js'
-import type { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
-import { type SearchProgress, type SeedBatch, searchSeeds } from '../../../lib/sim-command/search/index.js'
-import type { SimCase } from '../../../lib/sim-command/workloads/index.js'
 import {
   type GuidedSearchResult,
   guidedSearch,
   type SystemSeedResult,
   shrinkSteps,
   stagedRunner
-} from '../../../lib/simulation/node/index.js'
-import { formatSteps } from '../../../lib/user-actors/fault-steps/index.js'
-import { actorRulesGuarantee, type LoadedSystem } from '../../../lib/user-actors/index.js'
-import { computeSearchBounds, type FailingRun } from '../../../lib/user-actors/search/index.js'
+} from '../../../lib/hosts/simulator/node/index.js'
+import { formatDuration } from '../../../lib/runtime/std/index.js'
+import type { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
+import { type SearchProgress, type SeedBatch, searchSeeds } from '../../../lib/tools/sim-command/search/index.js'
+import type { SimCase } from '../../../lib/tools/sim-command/workloads/index.js'
+import { formatSteps } from '../../../lib/tools/user-actors/fault-steps/index.js'
+import { actorRulesGuarantee, type LoadedSystem } from '../../../lib/tools/user-actors/index.js'
+import { computeSearchBounds, type FailingRun } from '../../../lib/tools/user-actors/search/index.js'
 import type { Progress } from '../../progress.js'
 import { replayCommandsOf, type SystemFailureReport, type SystemSearchResult } from './user-actors-summary.js'
 

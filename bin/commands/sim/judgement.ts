@@ -1,8 +1,8 @@
 // Derives the verdict and the findings of a search. A seed that crashed or is undecided is no finding.
 
-import { type Judgement, judge, mergeFindings, violationFindings } from '../../../lib/findings/index.js'
-import { hasSearchPassed, type SearchResult } from '../../../lib/sim-command/search/index.js'
-import type { RunVerdict, SimCase } from '../../../lib/sim-command/workloads/index.js'
+import { type Judgement, judge, mergeFindings, violationFindings } from '../../../lib/tools/findings/index.js'
+import { hasSearchPassed, type SearchResult } from '../../../lib/tools/sim-command/search/index.js'
+import type { RunVerdict, SimCase } from '../../../lib/tools/sim-command/workloads/index.js'
 import type { FailureReport } from './summary.js'
 
 /** A finding has the command and the evidence of a shrunk run if there is one, and else those of its first seed. */

@@ -1,9 +1,9 @@
 // Writes the report of `kabuki sim --junit`. Each seed is a test case, and each one that does not pass has the command that repeats it.
 
 import { writeFileSync } from 'node:fs'
-import { formatJunitXml, type TestCase } from '../../../lib/findings/index.js'
-import { type BatchResult, formatRareEvent, type SearchResult } from '../../../lib/sim-command/search/index.js'
-import type { RunVerdict, SimCase } from '../../../lib/sim-command/workloads/index.js'
+import { formatJunitXml, type TestCase } from '../../../lib/tools/findings/index.js'
+import { type BatchResult, formatRareEvent, type SearchResult } from '../../../lib/tools/sim-command/search/index.js'
+import type { RunVerdict, SimCase } from '../../../lib/tools/sim-command/workloads/index.js'
 import { emptyJunitFile } from '../../format/clear-junit-file.js'
 import { describeError, withNpxPrefix } from '../../output.js'
 import { countSeeds, type FailureReport } from './summary.js'

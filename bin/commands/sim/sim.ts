@@ -4,9 +4,10 @@ import { accessSync, constants } from 'node:fs'
 import { cpus } from 'node:os'
 import * as path from 'node:path'
 import { readFaultNames } from '../../../lib/faults/index.js'
-import { exitCodeOf, type Judgement } from '../../../lib/findings/index.js'
+import { seedModuleUrlOf, seedPoolUrl } from '../../../lib/hosts/simulator/node/index.js'
 import { formatDuration, getOwn } from '../../../lib/runtime/std/index.js'
 import { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
+import { exitCodeOf, type Judgement } from '../../../lib/tools/findings/index.js'
 import {
   type FailingCase,
   InThreadSeedRunner,
@@ -17,7 +18,7 @@ import {
   searchWorkloads,
   shrinkWorkloadFailure,
   writeFailureFiles
-} from '../../../lib/sim-command/search/index.js'
+} from '../../../lib/tools/sim-command/search/index.js'
 import {
   isFailing,
   isWorkload,
@@ -26,8 +27,7 @@ import {
   replayCommandOf,
   type WorkloadName,
   workloads
-} from '../../../lib/sim-command/workloads/index.js'
-import { seedModuleUrlOf, seedPoolUrl } from '../../../lib/simulation/node/index.js'
+} from '../../../lib/tools/sim-command/workloads/index.js'
 import { TraceFile } from '../../format/trace-file.js'
 import { write } from '../../output.js'
 import { Progress } from '../../progress.js'

@@ -2,16 +2,21 @@
 // seed of each distinct failure, up to `shrunkSeedsMax` seeds.
 
 import { availableParallelism } from 'node:os'
-import { exitCodeOf, type Judgement, type TestCase } from '../../../lib/findings/index.js'
+import {
+  guidedRunsPerSeedDefault,
+  type SystemSeedResult,
+  seedPoolUrl,
+  systemSeedModuleUrlOf
+} from '../../../lib/hosts/simulator/node/index.js'
 import { formatDuration } from '../../../lib/runtime/std/index.js'
 import { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
-import { InThreadSeedRunner, type SeedBatch, searchSeeds, shrinkFailure } from '../../../lib/sim-command/search/index.js'
-import type { RunOptions, SimCase } from '../../../lib/sim-command/workloads/index.js'
-import { guidedRunsPerSeedDefault, type SystemSeedResult, seedPoolUrl, systemSeedModuleUrlOf } from '../../../lib/simulation/node/index.js'
-import { formatSteps, parseSteps, validateSteps } from '../../../lib/user-actors/fault-steps/index.js'
-import { durationMsMax, forMsMin, type LoadedSystem, loadSystem, parseFaultsFlag } from '../../../lib/user-actors/index.js'
-import { compile, importCompiled } from '../../../lib/user-actors/node/index.js'
-import { computeSearchBounds, findUnusedHandlers } from '../../../lib/user-actors/search/index.js'
+import { exitCodeOf, type Judgement, type TestCase } from '../../../lib/tools/findings/index.js'
+import { InThreadSeedRunner, type SeedBatch, searchSeeds, shrinkFailure } from '../../../lib/tools/sim-command/search/index.js'
+import type { RunOptions, SimCase } from '../../../lib/tools/sim-command/workloads/index.js'
+import { formatSteps, parseSteps, validateSteps } from '../../../lib/tools/user-actors/fault-steps/index.js'
+import { durationMsMax, forMsMin, type LoadedSystem, loadSystem, parseFaultsFlag } from '../../../lib/tools/user-actors/index.js'
+import { compile, importCompiled } from '../../../lib/tools/user-actors/node/index.js'
+import { computeSearchBounds, findUnusedHandlers } from '../../../lib/tools/user-actors/search/index.js'
 import { TraceFile } from '../../format/trace-file.js'
 import { withNpxPrefix, write } from '../../output.js'
 import { Progress } from '../../progress.js'

@@ -1,9 +1,9 @@
 // Formats the results of a search of built-in workloads as text.
 
-import { countViolations } from '../../../lib/checkers/index.js'
-import { quoteShellArg } from '../../../lib/cluster/index.js'
-import { formatLink } from '../../../lib/dashboard/playground/index.js'
+import { quoteShellArg } from '../../../lib/hosts/threads/index.js'
 import { firstLines, formatCount, formatDuration, formatWrappedList, wrapText } from '../../../lib/runtime/std/index.js'
+import { countViolations } from '../../../lib/tools/checkers/index.js'
+import { formatLink } from '../../../lib/tools/dashboard/playground/index.js'
 import {
   type BatchResult,
   failureReasonsOf,
@@ -13,7 +13,7 @@ import {
   type SearchResult,
   type ShrinkResult,
   shareOf
-} from '../../../lib/sim-command/search/index.js'
+} from '../../../lib/tools/sim-command/search/index.js'
 import {
   isFailing,
   replayCommandOf,
@@ -21,7 +21,7 @@ import {
   type SimCase,
   type WorkloadName,
   workloads
-} from '../../../lib/sim-command/workloads/index.js'
+} from '../../../lib/tools/sim-command/workloads/index.js'
 import { formatTable } from '../../format/table.js'
 
 const strikesShownMax = 40

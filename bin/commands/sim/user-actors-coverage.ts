@@ -1,7 +1,7 @@
 // Reports what a search of a user's system covered, so that a pass is not mistaken for a proof.
 
 import { firstNames, formatCount, formatDuration, wrapText } from '../../../lib/runtime/std/index.js'
-import type { UnusedHandlers } from '../../../lib/user-actors/search/index.js'
+import type { UnusedHandlers } from '../../../lib/tools/user-actors/search/index.js'
 import type { GuidedSearchReport } from './find-bugs-in-user-actors.js'
 
 export interface SearchCoverage {

@@ -1,9 +1,9 @@
 // Reads the nodes, workloads and warnings of a running cluster through the API, like any client.
 
-import { ApiConnection, readAdminCredentials, toolHeaders } from '../../../lib/chaos/runner/index.js'
 import { type Resource, resourcePath, resources } from '../../../lib/kubernetes/client/index.js'
 import { type ClusterObservation, type ClusterStatus, type RunningPod, runningPodsOf } from '../../../lib/kubernetes/health/index.js'
 import type { TracedObject } from '../../../lib/runtime/trace/index.js'
+import { ApiConnection, readAdminCredentials, toolHeaders } from '../../../lib/tools/chaos/runner/index.js'
 import { componentsOf } from './problems.js'
 
 const timeoutMs = 10_000

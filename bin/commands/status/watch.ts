@@ -2,7 +2,7 @@
 // and then one line per event. As JSON it prints the status on one line after each change.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { clusterStoppingMessage } from '../../../lib/cluster/index.js'
+import { clusterStoppingMessage } from '../../../lib/hosts/threads/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../../lib/io/control/node/index.js'
 import type { ClusterStatus, ClusterStatusReport } from '../../../lib/kubernetes/health/index.js'
 import { stopSignals } from '../../../lib/runtime/platform/index.js'

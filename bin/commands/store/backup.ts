@@ -1,6 +1,6 @@
 // `kabuki store save` writes a cluster's state to a file, and `restore` creates a new cluster from such a file.
 
-import { kabukiCommand, restoreBackup, saveBackup } from '../../../lib/cluster/index.js'
+import { kabukiCommand, restoreBackup, saveBackup } from '../../../lib/hosts/threads/index.js'
 import { writeError } from '../../output.js'
 import { type CommandOptions, callCluster, printResult } from '../control-client.js'
 

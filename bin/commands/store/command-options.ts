@@ -1,7 +1,7 @@
 // Defines the subcommands of `kabuki store`.
 
 import type { Command } from 'commander'
-import type { MembersParams } from '../../../lib/cluster/index.js'
+import type { MembersParams } from '../../../lib/hosts/threads/index.js'
 import {
   dataDirOption,
   durationOption,

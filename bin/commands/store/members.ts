@@ -1,8 +1,8 @@
 // The `kabuki store` subcommands that list or change the members of a running cluster's store.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { MembersParams, ReplacementProgress, ReplaceParams } from '../../../lib/cluster/index.js'
-import { addDataDirToCommands } from '../../../lib/cluster/index.js'
+import type { MembersParams, ReplacementProgress, ReplaceParams } from '../../../lib/hosts/threads/index.js'
+import { addDataDirToCommands } from '../../../lib/hosts/threads/index.js'
 import type { Replacement, StoreMembers, StoreReplacement } from '../../../lib/store/member/index.js'
 import { formatTable } from '../../format/table.js'
 import { writeError } from '../../output.js'

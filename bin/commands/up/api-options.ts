@@ -1,6 +1,6 @@
 // Reads the options for the API's certificates and addresses, and for which controllers run. They have upstream's names.
 
-import type { ClusterOptions } from '../../../lib/cluster/index.js'
+import type { ClusterOptions } from '../../../lib/hosts/threads/index.js'
 import { readOptionFile } from '../../settings/read-option-file.js'
 
 export interface ApiOptions {

@@ -1,8 +1,8 @@
 // Defines the options of `kabuki up`, in groups. Options that upstream also has keep upstream's names.
 
 import { type Command, Option } from 'commander'
-import { isInnerProcess } from '../../../lib/cluster/namespaces/index.js'
-import { electionTimeoutRangeMs, heartbeatIntervalRangeMs, leaderElectionRangeMs } from '../../../lib/topology/index.js'
+import { isInnerProcess } from '../../../lib/hosts/threads/namespaces/index.js'
+import { electionTimeoutRangeMs, heartbeatIntervalRangeMs, leaderElectionRangeMs } from '../../../lib/kubernetes/topology/index.js'
 import {
   dataDirOption,
   durationParser,

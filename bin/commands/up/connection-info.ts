@@ -1,10 +1,10 @@
 // Describes how to reach a running cluster, as data and as text with commands to paste.
 
 import * as path from 'node:path'
-import { kabukiCommand, quoteShellArg } from '../../../lib/cluster/index.js'
+import { kabukiCommand, quoteShellArg } from '../../../lib/hosts/threads/index.js'
 import { latestVersion } from '../../../lib/kubernetes/feature-gates/index.js'
+import { controlMachineName } from '../../../lib/kubernetes/topology/index.js'
 import { commandWithVariable, setVariableCommand } from '../../../lib/runtime/platform/index.js'
-import { controlMachineName } from '../../../lib/topology/index.js'
 
 export interface ConnectionInfo {
   readonly kubernetesVersion: string

@@ -1,7 +1,7 @@
 // Reads the options that make a real etcd the cluster's store. They have kube-apiserver's names.
 
 import { InvalidArgumentError } from 'commander'
-import type { ClusterConfig } from '../../../lib/topology/index.js'
+import type { ClusterConfig } from '../../../lib/kubernetes/topology/index.js'
 import { readOptionFile } from '../../settings/read-option-file.js'
 
 export interface EtcdOptions {

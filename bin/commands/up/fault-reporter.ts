@@ -2,9 +2,9 @@
 // module is loaded at the first fault, and follows the cluster only until it recovers.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Cluster, type FirstWrite, handleControlRequest, type LoggedAction } from '../../../lib/cluster/index.js'
 import type { FaultList } from '../../../lib/faults/index.js'
-import { isSettled } from '../../../lib/history/story/index.js'
+import { type Cluster, type FirstWrite, handleControlRequest, type LoggedAction } from '../../../lib/hosts/threads/index.js'
+import { isSettled } from '../../../lib/observability/history/story/index.js'
 import { FaultReportLines, milestoneLines, verdictLines } from '../../format/fault-report.js'
 import { StreamFollower } from '../chaos/dashboard-stream-follower.js'
 

@@ -2,11 +2,11 @@
 
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
-import { type ClusterOptions, checkMounts, versionToStart } from '../../../lib/cluster/index.js'
 import { cacheBytesMaxOf } from '../../../lib/containers/image-store/index.js'
+import { type ClusterOptions, checkMounts, versionToStart } from '../../../lib/hosts/threads/index.js'
 import type { BooleanSettings, KubernetesVersion } from '../../../lib/kubernetes/feature-gates/index.js'
 import type { ProxyMode } from '../../../lib/kubernetes/proxy/index.js'
-import { nodesMax } from '../../../lib/topology/index.js'
+import { nodesMax } from '../../../lib/kubernetes/topology/index.js'
 import { readApiserverSettings } from '../../settings/apiserver-security-settings.js'
 import { settingFlags } from '../../settings/shared-apiserver-flags.js'
 import { readTokenFile } from '../../settings/token-file.js'

@@ -1,7 +1,7 @@
 // `kabuki up --runtime runc` runs the same command again in new namespaces. A program after `--` runs outside them.
 
 import { constants } from 'node:os'
-import { startInnerProcess } from '../../../lib/cluster/namespaces/index.js'
+import { startInnerProcess } from '../../../lib/hosts/threads/namespaces/index.js'
 import { writeError } from '../../output.js'
 import { runUserProgramOrReport } from '../../run-with-kubeconfig.js'
 

@@ -1,8 +1,8 @@
 // `kabuki up` starts a cluster, prints how to reach it, and runs until Ctrl-C or `kabuki down`.
 
 import * as path from 'node:path'
-import { Cluster, ignoredModeWarning } from '../../../lib/cluster/index.js'
-import { clusterPid, connectToOuterProcess, isInnerProcess, notifyReady } from '../../../lib/cluster/namespaces/index.js'
+import { Cluster, ignoredModeWarning } from '../../../lib/hosts/threads/index.js'
+import { clusterPid, connectToOuterProcess, isInnerProcess, notifyReady } from '../../../lib/hosts/threads/namespaces/index.js'
 import { wrapText } from '../../../lib/runtime/std/index.js'
 import { Interruption } from '../../interrupt-signals.js'
 import { printVersionHints } from '../../kubernetes-version-hints.js'

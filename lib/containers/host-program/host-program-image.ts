@@ -4,7 +4,7 @@
 // `restrictedVariables`. The program itself is responsible for how it handles its arguments and other variables.
 
 import type { ContainerConfig } from '../../kubernetes/kubelet/index.js'
-import type { ProgramImage } from '../../topology/index.js'
+import type { ProgramImage } from '../../kubernetes/topology/index.js'
 
 type RequestedContainer = Pick<ContainerConfig, 'image' | 'command' | 'args' | 'env'>
 

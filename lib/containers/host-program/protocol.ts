@@ -14,8 +14,8 @@ import type {
   SignalName,
   VolumeFiles
 } from '../../kubernetes/kubelet/index.js'
+import type { ProgramImage } from '../../kubernetes/topology/index.js'
 import type { PortKind, Stream } from '../../runtime/actor/index.js'
-import type { ProgramImage } from '../../topology/index.js'
 
 export const programPort: PortKind<ProgramProtocol> = { name: 'program' }
 

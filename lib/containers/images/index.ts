@@ -1,7 +1,7 @@
 // Lists the stand-in images, which are small programs that imitate real images. Each has one entry in `images`.
 
 import type { PullResult } from '../../kubernetes/kubelet/index.js'
-import type { ModuleImage } from '../../topology/index.js'
+import type { ModuleImage } from '../../kubernetes/topology/index.js'
 import { formatImage, invalidImageNameMessage, parseImage, standInDigest } from '../registry/index.js'
 import { agnhost, hostnameServer, livenessServer, resourceConsumerImage, testServer, updateDemoImages } from './agnhost/agnhost.js'
 import { certManager } from './cert-manager/cert-manager.js'
@@ -31,7 +31,7 @@ import { python } from './web/python.js'
 import { whoami } from './web/whoami.js'
 import { webhookCertgen } from './webhook-certgen.js'
 
-export type { ModuleImage } from '../../topology/index.js'
+export type { ModuleImage } from '../../kubernetes/topology/index.js'
 export { parseImage } from '../registry/index.js'
 export { hasExplicitlyMissingTag } from './missing-tags.js'
 export {

@@ -1,6 +1,6 @@
 // Defines the images that a user supplies from the host.
 
-import type { ModuleImage } from '../../topology/index.js'
+import type { ModuleImage } from '../../kubernetes/topology/index.js'
 import { shellProgram } from './shell-only-images.js'
 import type { Image } from './stand-in-program-interface.js'
 

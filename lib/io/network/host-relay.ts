@@ -1,5 +1,5 @@
 // Gives any thread access to the host's network. A cluster with real containers has its own network namespace. The
-// process that started it stays outside, and connects and listens on its behalf (lib/cluster/namespaces). Other
+// process that started it stays outside, and connects and listens on its behalf (lib/hosts/threads/namespaces). Other
 // clusters use the host's network directly.
 //
 // Each request opens a connection to an abstract Unix socket and exchanges one line of JSON each way. For a dial, the

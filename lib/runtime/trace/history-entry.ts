@@ -1,5 +1,5 @@
 // Defines the entries of a cluster's history, which say what changed, who changed it and why. Components record them,
-// and `lib/history` reads them.
+// and `lib/observability/history` reads them.
 //
 // An entry names an object as `Kind.group/namespace/name`, such as `Pod/default/web-0` or `Node//worker-1`. It never
 // holds an object's data.

@@ -1,6 +1,6 @@
 // The Go code that makes a program follow a cluster's clock: files that are added to the standard library, and lines that are changed in it.
 //
-// lib/cluster/control/connect-program-to-clock.ts describes the protocol. Without a cluster, both offsets stay 0 and the program behaves as usual.
+// lib/hosts/threads/control/connect-program-to-clock.ts describes the protocol. Without a cluster, both offsets stay 0 and the program behaves as usual.
 
 import { httpCalls, runtimeCalls, socketCalls } from './go-call-sources.js'
 import { dialOnUnix, dialOnWindows } from './go-socket-sources.js'

@@ -1,6 +1,6 @@
 // Makes a Node program follow a cluster's clock. It is loaded with `--import`, and does nothing unless KABUKI_CLOCK names a socket.
 //
-// lib/cluster/control/connect-program-to-clock.ts describes the protocol.
+// lib/hosts/threads/control/connect-program-to-clock.ts describes the protocol.
 
 import { subscribe } from 'node:diagnostics_channel'
 import { Socket } from 'node:net'

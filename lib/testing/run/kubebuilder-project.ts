@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
-import { findKustomization, type ManifestReader, readYamlFile } from '../../manifests/node/index.js'
+import { findKustomization, type ManifestReader, readYamlFile } from '../../tools/manifests/node/index.js'
 import type { KubernetesObject } from '../client.js'
 import { hasKindIn, workloadKinds } from './installed-kinds.js'
 

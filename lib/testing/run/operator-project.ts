@@ -4,8 +4,8 @@
 
 import { existsSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve, sep } from 'node:path'
-import { locationOf, type Manifest } from '../../manifests/index.js'
-import { type ManifestReader, manifestPathsIn } from '../../manifests/node/index.js'
+import { locationOf, type Manifest } from '../../tools/manifests/index.js'
+import { type ManifestReader, manifestPathsIn } from '../../tools/manifests/node/index.js'
 import type { KubernetesObject } from '../client.js'
 import {
   bindingKinds,

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { clockPreloadUrl, type FollowParams } from '../../cluster/index.js'
+import { clockPreloadUrl, type FollowParams } from '../../hosts/threads/index.js'
 
 export interface ClockHost {
   /** The `clock` option of `run`. */

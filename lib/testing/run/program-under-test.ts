@@ -5,7 +5,7 @@
 
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { ClaimedPort } from '../../cluster/index.js'
+import type { ClaimedPort } from '../../hosts/threads/index.js'
 import { claimProgramPort } from '../../io/network/index.js'
 import { ProcessGroup } from '../../io/process/node/index.js'
 import {

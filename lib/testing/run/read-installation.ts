@@ -3,8 +3,8 @@
 // They can be kubebuilder's `config`, a release file or `helm template` output. Bad files are reported before a cluster starts.
 
 import { isCustomResource, isMap } from '../../kubernetes/object/index.js'
-import { locationOf, toManifests, withoutServerFields } from '../../manifests/index.js'
-import { ManifestReader } from '../../manifests/node/index.js'
+import { locationOf, toManifests, withoutServerFields } from '../../tools/manifests/index.js'
+import { ManifestReader } from '../../tools/manifests/node/index.js'
 import type { KubernetesObject } from '../client.js'
 import { readPrerequisites } from '../prerequisites.js'
 import {

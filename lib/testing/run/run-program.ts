@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
-import type { FollowParams, HistoryOptions } from '../../cluster/index.js'
+import type { FollowParams, HistoryOptions } from '../../hosts/threads/index.js'
 import { isMap } from '../../kubernetes/object/index.js'
 import { findExecutable, isProgramPath, makeExecutableAdvice } from '../../runtime/platform/index.js'
 import type { Client } from '../client.js'

@@ -1,9 +1,9 @@
 // A client for several API servers. It sends each request and each watch to the next server in turn, and never retries.
 
-import { ApiConnection, type HttpProtocol } from '../../../lib/chaos/runner/api-connection.js'
-import type { AdminCredentials } from '../../../lib/chaos/runner/credentials.js'
 import type { ApiRequest } from '../../../lib/io/api-transport/node/index.js'
 import type { ApiError, ApiResult } from '../../../lib/kubernetes/client/index.js'
+import { ApiConnection, type HttpProtocol } from '../../../lib/tools/chaos/runner/api-connection.js'
+import type { AdminCredentials } from '../../../lib/tools/chaos/runner/credentials.js'
 
 /** How long the client avoids a server that did not respond. Without this, timeouts would take up most of a test run. */
 const backoffMs = 5_000

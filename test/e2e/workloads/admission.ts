@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { ensurePki } from '../../../lib/cluster/pki/pki.js'
+import { ensurePki } from '../../../lib/hosts/threads/pki/pki.js'
 import { until } from '../cli-cluster-harness.js'
 import type { WorkloadScenario } from './scenario.js'
 

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { TLSSocket } from 'node:tls'
 import { KubeConfig } from '@kubernetes/client-node'
-import { ensurePki } from '../../../lib/cluster/pki/pki.js'
+import { ensurePki } from '../../../lib/hosts/threads/pki/pki.js'
 import { until } from '../cli-cluster-harness.js'
 import type { WorkloadScenario } from './scenario.js'
 

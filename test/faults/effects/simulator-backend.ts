@@ -1,10 +1,10 @@
 // Runs the testbed in the simulator. Simulated pods run no program, so the probes of chaos experiments make the calls instead.
 
-import type { Experiment, PendingResult } from '../../../lib/chaos/experiment/index.js'
-import type { Probe, ProbeCallResult } from '../../../lib/chaos/probe/index.js'
 import type { Fault } from '../../../lib/faults/index.js'
-import { SimulatedHost } from '../../../lib/simulation/experiment/simulated-cluster-adapter.js'
-import { clusterActors } from '../../../lib/simulation/node/cluster-seed.js'
+import { SimulatedHost } from '../../../lib/hosts/simulator/experiment/simulated-cluster-adapter.js'
+import { clusterActors } from '../../../lib/hosts/simulator/node/cluster-seed.js'
+import type { Experiment, PendingResult } from '../../../lib/tools/chaos/experiment/index.js'
+import type { Probe, ProbeCallResult } from '../../../lib/tools/chaos/probe/index.js'
 import { apiKeys, type Backend, ingressPaths, ports } from './testbed.js'
 
 /** A call goes to a Service's address, so that a failed lookup is not mistaken for a failed call. */

@@ -1,7 +1,7 @@
 // A probe actor that shows the effects of faults on itself and on its links, clock and disk, and a supervisor for it.
 
 import { supervisorOf } from '../../../actors/supervisor.js'
-import type { RosterModule } from '../../../lib/cluster/index.js'
+import type { RosterModule } from '../../../lib/hosts/threads/index.js'
 import { disk } from '../../../lib/io/disk/index.js'
 import { type Actor, type AnyActor, ask, type Ref } from '../../../lib/runtime/actor/index.js'
 

@@ -1,10 +1,10 @@
 // Runs probes under an injector, in the simulator and on threads. On both hosts, the test controls the time of faults.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ClusterRuntime } from '../../../lib/cluster/index.js'
 import { type FaultSteps, Injector } from '../../../lib/faults/index.js'
 import { SimulatedCluster } from '../../../lib/faults/sim/index.js'
 import { runSteps, ThreadsHost } from '../../../lib/faults/threads/index.js'
+import { ClusterRuntime } from '../../../lib/hosts/threads/index.js'
 import { machineOf, type Outcome, type Ref } from '../../../lib/runtime/actor/index.js'
 import type { Bundle } from '../../runtime/threads/bundle.js'
 import { policy, supervisor } from './actor-catalog.js'

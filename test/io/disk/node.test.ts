@@ -1,5 +1,5 @@
 import '../../slow.js'
-import { ClusterRuntime } from '../../../lib/cluster/index.js'
+import { ClusterRuntime } from '../../../lib/hosts/threads/index.js'
 import type { DiskProtocol } from '../../../lib/io/disk/index.js'
 import type { DiskCondition, Outcome, Ref } from '../../../lib/runtime/actor/index.js'
 import { setDiskConditions } from '../../../lib/runtime/threads/index.js'

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as grpcJs from '@grpc/grpc-js'
 import t from 'tap'
-import { ensurePki } from '../../../lib/cluster/pki/pki.js'
+import { ensurePki } from '../../../lib/hosts/threads/pki/pki.js'
 import {
   frameHeaderBytes,
   type GrpcCall,

@@ -5,7 +5,7 @@ import { get } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { Worker } from 'node:worker_threads'
 import t from 'tap'
-import { ensurePki } from '../../../lib/cluster/index.js'
+import { ensurePki } from '../../../lib/hosts/threads/index.js'
 import { connectionOptionsFor } from '../../../lib/io/network/index.js'
 
 const server = `const { parentPort, workerData: { cert, key, answered } } = require('node:worker_threads')

@@ -1,12 +1,12 @@
 // Tests the DRA features that became enabled by default in 1.35 to 1.37, each in a complete simulated cluster.
 
 import t from 'tap'
+import { clusterActors } from '../../../lib/hosts/simulator/node/cluster-seed.js'
 import { clusterPorts } from '../../../lib/io/simulated/index.js'
 import { ApiClient, type ApiRef, type ApiResult, resources } from '../../../lib/kubernetes/client/index.js'
 import type { KubernetesVersion } from '../../../lib/kubernetes/feature-gates/index.js'
 import type { Flow } from '../../../lib/runtime/actor/index.js'
 import { World } from '../../../lib/runtime/sim/index.js'
-import { clusterActors } from '../../../lib/simulation/node/cluster-seed.js'
 
 type Plural = keyof typeof resources
 const driver = 'gpu.example.com'

@@ -3,7 +3,7 @@
 import t from 'tap'
 import { type ComponentState, problemsOf } from '../../../lib/kubernetes/health/index.js'
 import type { TracedObject } from '../../../lib/runtime/trace/index.js'
-import { object } from '../../history/trace-record-builders.js'
+import { object } from '../../observability/history/trace-record-builders.js'
 
 const component = (
   address: string,

@@ -1,6 +1,6 @@
 // The actor catalog from which worker threads load the test actors in the tests of the real host.
 
-import type { RosterModule } from '../../../lib/cluster/index.js'
+import type { RosterModule } from '../../../lib/hosts/threads/index.js'
 import type { AnyActor } from '../../../lib/runtime/actor/index.js'
 import { jarPort, testActors } from './test-actors.js'
 

@@ -1,8 +1,8 @@
 // Tests that an observer does not change a run's trace hash, and that it receives a complete trace.
 
 import t from 'tap'
-import { runSeed as runCluster } from '../../../lib/simulation/node/cluster-seed.js'
-import { runSeed as runStore } from '../../../lib/simulation/node/store-seed.js'
+import { runSeed as runCluster } from '../../../lib/hosts/simulator/node/cluster-seed.js'
+import { runSeed as runStore } from '../../../lib/hosts/simulator/node/store-seed.js'
 import { isLong } from '../../long.js'
 
 const runs = [

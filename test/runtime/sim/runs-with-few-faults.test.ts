@@ -6,10 +6,10 @@
 import '../../slow.js'
 import t from 'tap'
 import { load } from '../../../actors/catalog.js'
-import { runSeedRequest, type WorkloadName, workloads } from '../../../lib/sim-command/workloads/index.js'
-import { clusterActors, runSeed as clusterSeed } from '../../../lib/simulation/node/cluster-seed.js'
-import { wireCopy } from '../../../lib/simulation/node/copy-message-through-codec.js'
-import { runSeed as storeSeed } from '../../../lib/simulation/node/store-seed.js'
+import { clusterActors, runSeed as clusterSeed } from '../../../lib/hosts/simulator/node/cluster-seed.js'
+import { wireCopy } from '../../../lib/hosts/simulator/node/copy-message-through-codec.js'
+import { runSeed as storeSeed } from '../../../lib/hosts/simulator/node/store-seed.js'
+import { runSeedRequest, type WorkloadName, workloads } from '../../../lib/tools/sim-command/workloads/index.js'
 import { isLong, skipUnlessLong } from '../../long.js'
 
 t.test('without faults, no write is indeterminate and the expected number of operations runs', async t => {

@@ -3,7 +3,7 @@
 
 import { existsSync } from 'node:fs'
 import { supervisorOf } from '../../../actors/supervisor.js'
-import type { RosterModule } from '../../../lib/cluster/index.js'
+import type { RosterModule } from '../../../lib/hosts/threads/index.js'
 import { tracePort } from '../../../lib/io/trace/index.js'
 import {
   type Actor,

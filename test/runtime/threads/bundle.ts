@@ -20,7 +20,7 @@ export async function bundle(catalog = '../actor/host-actor-catalog.js'): Promis
   const outdir = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bundle-'))
   process.once('exit', () => fs.rmSync(outdir, { recursive: true, force: true }))
   await build({
-    entryPoints: { worker: source('../../../lib/cluster/worker-main.js'), roster: source(catalog) },
+    entryPoints: { worker: source('../../../lib/hosts/threads/worker-main.js'), roster: source(catalog) },
     outdir,
     outExtension: { '.js': '.mjs' },
     bundle: true,

@@ -1,6 +1,6 @@
 // Implements the harness of the actor semantics suite on real worker threads. Each test case gets its own runtime and threads.
 
-import { ClusterRuntime } from '../../../lib/cluster/index.js'
+import { ClusterRuntime } from '../../../lib/hosts/threads/index.js'
 import type { Outcome, Ref } from '../../../lib/runtime/actor/index.js'
 import { networkFaultsOf, type RuntimeOptions } from '../../../lib/runtime/threads/index.js'
 import type { FaultTarget, Harness, LogLine } from '../actor/harness.js'

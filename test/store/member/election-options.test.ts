@@ -2,10 +2,10 @@
 
 import t from 'tap'
 import { readStartOptions } from '../../../bin/commands/up/start-cluster-options.js'
-import { readSubmittedExperiment } from '../../../lib/chaos/experiment/index.js'
-import { resolveClusterConfig } from '../../../lib/cluster/assemble-cluster.js'
+import { resolveClusterConfig } from '../../../lib/hosts/threads/assemble-cluster.js'
+import { buildTopology, simulatedEnvironment } from '../../../lib/kubernetes/topology/index.js'
 import { raftConfigOf, tickMsOf } from '../../../lib/store/member/config.js'
-import { buildTopology, simulatedEnvironment } from '../../../lib/topology/index.js'
+import { readSubmittedExperiment } from '../../../lib/tools/chaos/experiment/index.js'
 import { FakeDisk, MemberHarness, peers, self } from './member-harness.js'
 
 async function timingOf(options) {

@@ -1,7 +1,6 @@
 import '../../slow.js'
 import { deepStrictEqual } from 'node:assert'
 import t from 'tap'
-import { StoreModel as CheckerModel } from '../../../lib/checkers/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
 import { toTxnCommand } from '../../../lib/store/member/index.js'
 import {
@@ -23,6 +22,7 @@ import {
   textOfKey
 } from '../../../lib/store/mvcc/index.js'
 import type { StoreCompare, StoreOp, StoreTxn } from '../../../lib/store/storage/index.js'
+import { StoreModel as CheckerModel } from '../../../lib/tools/checkers/index.js'
 import { CommandGenerator, ReferenceModel } from './reference-model.js'
 
 const value = (...bytes: number[]): Uint8Array => Uint8Array.from(bytes)

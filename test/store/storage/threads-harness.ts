@@ -1,6 +1,6 @@
 // Implements the conformance suite's harness for a storage backend on worker threads.
 
-import { ClusterRuntime } from '../../../lib/cluster/index.js'
+import { ClusterRuntime } from '../../../lib/hosts/threads/index.js'
 import type { Outcome, Ref } from '../../../lib/runtime/actor/index.js'
 import type { ProbeProtocol } from './client-actor.js'
 import type { StorageHarness } from './harness.js'

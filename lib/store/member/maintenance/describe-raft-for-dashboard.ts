@@ -1,5 +1,5 @@
 // Describes a member's Raft state for the dashboard. The simulator records it after each turn, and
-// lib/dashboard/views/raft/raft-members.ts reads it.
+// lib/tools/dashboard/views/raft/raft-members.ts reads it.
 
 import type { ActorDetails } from '../../../runtime/actor/index.js'
 import type { RaftView } from '../consensus/read-only-raft-interface.js'

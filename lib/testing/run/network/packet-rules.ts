@@ -5,7 +5,7 @@
 // and the port becomes part of the destination: a connection to 10.96.0.7:6379 arrives from 10.96.0.7 at 127.254.24.235.
 
 import type { Socket } from 'node:net'
-import type { ProgramAddresses } from '../../../cluster/index.js'
+import type { ProgramAddresses } from '../../../hosts/threads/index.js'
 
 /**
  * A listener on one address keeps a program from binding that port on all addresses. So kabuki listens only on ports that no service uses:

@@ -3,7 +3,7 @@
 import { execFile, spawnSync } from 'node:child_process'
 import { readSync } from 'node:fs'
 import { promisify } from 'node:util'
-import type { ProgramAddresses, ProgramRoute } from '../../../cluster/index.js'
+import type { ProgramAddresses, ProgramRoute } from '../../../hosts/threads/index.js'
 import { findTool } from '../linux-namespaces.js'
 import type { FailedCall } from './failed-calls.js'
 import { packetRules, parseRefusedSet, type Redirects, refusedSet, routeCommands } from './packet-rules.js'

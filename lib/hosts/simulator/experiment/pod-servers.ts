@@ -1,0 +1,124 @@
+// The nodes and pods on a simulated cluster's network. They tell the sockets which link faults apply to an address, and
+// they stand in for the programs: a pod that listens accepts every connection, and responds to HTTP with 200.
+
+import { podInfoOf, routeBetween, type TrafficPeer } from '../../../faults/index.js'
+import type { SimulatedCluster } from '../../../faults/sim/index.js'
+import type { SimulatedConnection, SimulatedPeers, SimulatedRoute } from '../../../io/sockets/index.js'
+import type { Pod } from '../../../kubernetes/kinds/index.js'
+import { PodFaults } from '../../../kubernetes/kubelet/index.js'
+import { nodeAddressOf, prefixOf } from '../../../kubernetes/network/index.js'
+import { rootSupervisor } from '../../../kubernetes/topology/index.js'
+import { machineOf, outside } from '../../../runtime/actor/index.js'
+import type { ProbeCallResult } from '../../../tools/chaos/probe/index.js'
+import { ListeningContainers } from './listening-containers.js'
+import type { NodeStates } from './node-states.js'
+import { PodAddresses } from './pod-addresses.js'
+import type { StoredObjects } from './stored-objects.js'
+import { respondAsWebhook } from './webhook-server.js'
+
+/** Where a call went, which a real client cannot see. */
+export type CallDestination = { -readonly [Field in 'endpoint' | 'refusal']?: ProbeCallResult[Field] }
+
+/** What follows from the active faults, and is computed only once for them. */
+interface FaultEffects {
+  readonly snapshot: NodeStates['current']
+  readonly podFaults: PodFaults
+  readonly routes: Map<Pod | string, Map<Pod | string, SimulatedRoute>>
+}
+
+const success = { status: 200, headers: {}, body: new Uint8Array(0) }
+
+export class PodServers implements SimulatedPeers {
+  /** The calls to follow, by their tag. */
+  readonly destinations = new Map<number | undefined, CallDestination>()
+  readonly #nodes: NodeStates
+  readonly #nodesByPrefix: ReadonlyMap<string, string>
+  readonly #dnsAddress: string
+  readonly #addresses: PodAddresses
+  readonly #containers: ListeningContainers
+  #effects: FaultEffects | undefined
+
+  constructor(
+    cluster: SimulatedCluster,
+    objects: StoredObjects,
+    nodes: NodeStates,
+    { podPrefixes, dnsAddress }: { readonly podPrefixes: Readonly<Record<string, string>>; readonly dnsAddress: string }
+  ) {
+    this.#nodes = nodes
+    this.#nodesByPrefix = new Map(Object.entries(podPrefixes).map(([node, prefix]) => [prefix, node]))
+    this.#dnsAddress = dnsAddress
+    this.#addresses = new PodAddresses(objects)
+    this.#containers = new ListeningContainers(cluster.world)
+  }
+
+  /** The address of a Service or an Ingress is not an end of any link. DNS is outside the cluster, as it is on threads. */
+  route(from: string, to: string): SimulatedRoute | undefined {
+    const { conditions, faultyLinks } = this.#nodes.current
+    if (faultyLinks.length + conditions.traffic.length === 0 || from === to) return undefined
+    const receiver = to === this.#dnsAddress ? outside : this.#endAt(to)
+    if (receiver === undefined) return undefined
+    const isAddress = /[.:]/.test(from)
+    const sender = isAddress ? (this.#endAt(from) ?? outside) : linkEndOf(from)
+    const { routes } = this.#currentEffects
+    const fromSender = routes.get(sender) ?? new Map<Pod | string, SimulatedRoute>()
+    const route = fromSender.get(receiver) ?? routeBetween(conditions, peerOf(sender), peerOf(receiver))
+    routes.set(sender, fromSender.set(receiver, route))
+    return route
+  }
+
+  isNode(address: string): boolean {
+    return this.#nodesByPrefix.has(prefixOf(address)) && address === nodeAddressOf(address)
+  }
+
+  unavailableNodes(): ReturnType<SimulatedPeers['unavailableNodes']> {
+    return this.#nodes.current.unavailable
+  }
+
+  onAttempt({ listener: { address }, caller }: SimulatedConnection): void {
+    const destination = this.destinations.get(caller.tag)
+    if (destination === undefined || !this.#nodesByPrefix.has(prefixOf(address))) return
+    destination.endpoint = address
+    destination.refusal = undefined
+  }
+
+  accept({ listener: { address, port }, payload, caller }: SimulatedConnection): ReturnType<SimulatedPeers['accept']> {
+    const name = this.#nodesByPrefix.get(prefixOf(address))
+    const node = this.#nodes.current.nodes.find(each => each.name === name)
+    if (node?.isSilent === true) return 'silent'
+    const pod = this.#addresses.podAt(address, port)
+    if (pod === undefined) return 'refused'
+    const state = node?.isRunning === true ? this.#stateOf(pod, port) : 'stopped'
+    if (state === 'paused') return state
+    if (state === 'listening') return (payload.kind === 'fetch' ? respondAsWebhook(payload.request) : undefined) ?? success
+    const destination = this.destinations.get(caller.tag)
+    if (destination !== undefined) destination.refusal = { uid: pod.metadata.uid, state }
+    return 'refused'
+  }
+
+  #stateOf(pod: Pod, port: number): 'starting' | 'listening' | 'paused' | 'stopped' | 'other port' {
+    const containers = this.#addresses.containersFor(pod, port)
+    if (containers.length === 0) return 'other port'
+    for (const container of containers) {
+      const state = this.#containers.stateOf(pod.metadata.uid, container.name)
+      if (state !== 'listening') return state
+      if (this.#currentEffects.podFaults.pauses(pod, container)) return 'paused'
+    }
+    return 'listening'
+  }
+
+  /** Returns the pod that has the address, or else the name of its node. */
+  #endAt(address: string): Pod | string | undefined {
+    return this.#addresses.ownerOf(address) ?? this.#nodesByPrefix.get(prefixOf(address))
+  }
+
+  get #currentEffects(): FaultEffects {
+    const snapshot = this.#nodes.current
+    if (this.#effects?.snapshot !== snapshot)
+      this.#effects = { snapshot, podFaults: new PodFaults(snapshot.conditions.pods), routes: new Map() }
+    return this.#effects
+  }
+}
+
+/** A client on `root` is outside the cluster. */
+const linkEndOf = (machine: string): string => (machine === machineOf(rootSupervisor) ? outside : machine)
+const peerOf = (end: Pod | string): TrafficPeer => (typeof end === 'string' ? end : podInfoOf(end))

@@ -1,0 +1,251 @@
+// Adapts a simulated cluster to the interface that experiments use.
+//
+// The same experiment and seed give the same run and the same report, with or without a trace.
+
+import type { Fault, FaultList, FaultTopology, Injected, TopologyQuery } from '../../../faults/index.js'
+import { SimulatedCluster, type SimulatedClusterSpec } from '../../../faults/sim/index.js'
+import {
+  type ApiClient,
+  type ApiResult,
+  decodeWatchEvents,
+  failed,
+  ok,
+  statusError,
+  type WatchEvent
+} from '../../../kubernetes/client/index.js'
+import { defaultVersion, versionedResourceName } from '../../../kubernetes/feature-gates/index.js'
+import { healthOf } from '../../../kubernetes/health/index.js'
+import type { Pod } from '../../../kubernetes/kinds/index.js'
+import { dnsAddress } from '../../../kubernetes/network/index.js'
+import type { ApiObject } from '../../../kubernetes/object/index.js'
+import { buildTopology, defaultClusterConfig, networkedEnvironment, proberArgsOf } from '../../../kubernetes/topology/index.js'
+import { ClusterHistory, ObjectRecorder } from '../../../observability/history/cluster/index.js'
+import { componentsInTrace, type Explanation, explain, findSubject } from '../../../observability/history/why/index.js'
+import type { Flow } from '../../../runtime/actor/index.js'
+import type { HistoryRecord, TracedObject, TraceRecord } from '../../../runtime/trace/index.js'
+import {
+  type ApiCall,
+  type Experiment,
+  ExperimentError,
+  type ExperimentHost,
+  type ExperimentReport,
+  ExperimentRun,
+  flattenSteps,
+  isProberMessage,
+  type PendingResult,
+  tickMs
+} from '../../../tools/chaos/experiment/index.js'
+import type { Probe, ProbeCallResult } from '../../../tools/chaos/probe/index.js'
+import { serveCloudDisks } from './cloud-disks.js'
+import { NodeStates } from './node-states.js'
+import { PodServers } from './pod-servers.js'
+import { ProbeRelay } from './probe-relay.js'
+import { StoredObjects } from './stored-objects.js'
+
+export interface SimulateExperimentOptions {
+  readonly cast: Omit<SimulatedClusterSpec, 'machines'>
+  readonly seed: number
+  readonly record?: ((record: TraceRecord) => void) | undefined
+  /** Receives only the cluster's history, which costs much less than a whole trace. */
+  readonly onHistory?: ((record: HistoryRecord) => void) | undefined
+}
+
+const ticksPerYield = 100
+const startMsMax = 60_000
+
+/** Yields the run after each virtual second, so that its caller can show it or interrupt it. */
+export function* simulateExperiment(
+  experiment: Experiment,
+  options: SimulateExperimentOptions
+): Generator<ExperimentRun, ExperimentReport, void> {
+  // The history is kept only for a listener, because it takes time.
+  const asksWhy = flattenSteps(experiment.steps).some(({ verb }) => verb === 'why')
+  const host = new SimulatedHost(experiment, asksWhy ? { ...options, onHistory: options.onHistory ?? (() => undefined) } : options)
+  const run = new ExperimentRun(experiment, host, options.seed)
+  host.start()
+  for (let ticks = 1; run.tick(); ticks++) {
+    host.tick()
+    if (ticks % ticksPerYield === 0) yield run
+  }
+  return { ...(run.report as ExperimentReport), hash: host.cluster.world.trace.hash, startedMs: run.startedMs }
+}
+
+export class SimulatedHost implements ExperimentHost {
+  readonly name = 'simulator'
+  readonly trace: SimulateExperimentOptions['record']
+  readonly cluster: SimulatedCluster
+  readonly #objects = new StoredObjects()
+  readonly #history = new ClusterHistory()
+  readonly #nodeCount: number
+  readonly #apiserverCount: number
+  /** This is absent if the cluster has no nodes. */
+  readonly #startRelay: (() => ProbeRelay) | undefined
+  #relay: ProbeRelay | undefined
+  #requestCount = 0
+  #isApiFaulty = false
+  #faults: PendingResult<FaultList> | undefined
+
+  constructor(
+    { cluster, simulator }: Pick<Experiment, 'cluster' | 'simulator'>,
+    { cast, seed, record, onHistory }: SimulateExperimentOptions
+  ) {
+    this.trace = record
+    const config = { ...defaultClusterConfig, ...cluster, runtime: 'simulated', unknownImages: 'simulate' } as const
+    if (!cast.resources.has(versionedResourceName(config.kubernetesVersion, 'schemas.json')))
+      throw new ExperimentError(`a browser simulates only Kubernetes ${defaultVersion}: run this experiment with \`kabuki sim\``)
+    const { listenAfterMs = 0, hasCloudDisks = false } = simulator ?? {}
+    const controllers = hasCloudDisks ? ['-local-path-provisioner', ...config.controllers] : config.controllers
+    const { machines } = buildTopology(
+      { ...config, controllers },
+      { ...networkedEnvironment, listenAfterMs, hasLongLeases: simulator !== undefined }
+    )
+    const { handleMessage } = new ObjectRecorder(traceRecord => {
+      this.#objects.record(traceRecord)
+      record?.(traceRecord)
+    })
+    const handleRecord = (traceRecord: TraceRecord): void => {
+      if (traceRecord.what === 'history' || traceRecord.what === 'actor') this.#history.add([traceRecord])
+      if (record !== undefined && !isProberMessage(traceRecord)) record(traceRecord)
+    }
+    const isObserved = record !== undefined || onHistory !== undefined
+    this.cluster = new SimulatedCluster({
+      cast: { ...cast, machines },
+      seed,
+      onHistory,
+      ...(isObserved ? { observer: { record: handleRecord, message: handleMessage } } : { onMessage: handleMessage })
+    })
+    const proberArgs = proberArgsOf(machines)
+    const podPrefixes = proberArgs?.podPrefixes ?? {}
+    const nodes = new NodeStates(this.cluster, Object.keys(podPrefixes))
+    const addresses = { podPrefixes, dnsAddress: dnsAddress(networkedEnvironment, config.serviceCidr) }
+    const servers = new PodServers(this.cluster, this.#objects, nodes, addresses)
+    this.cluster.network.peers = servers
+    this.#startRelay = proberArgs && (() => new ProbeRelay(this.cluster.world, nodes, servers, proberArgs))
+    this.#nodeCount = Object.keys(podPrefixes).length
+    this.#apiserverCount = config.apiservers
+    if (hasCloudDisks) serveCloudDisks(this.cluster, this.#objects)
+    this.cluster.injector.listen(({ record: { targets } }) => {
+      this.#faults = undefined
+      this.#isApiFaulty ||= targets.some(target => !/^(worker-|pod\/|root\/dns)/.test(target))
+    })
+  }
+
+  /** Uses the same criteria as `kabuki up`: leaders are elected, and every node accepts pods. */
+  get isReady(): boolean {
+    const nodes = this.#objects
+      .list<TracedObject>('minions')
+      .filter(node => healthOf(node).level === 'good' && (node.spec?.taints ?? []).length === 0)
+    if (nodes.length < this.#nodeCount || this.#objects.get('serviceaccounts', 'default/default') === undefined) return false
+    return this.cluster.parts().some(({ role, leads }) => role === 'scheduler' && leads === true)
+  }
+
+  start(): void {
+    for (; !this.isReady; this.tick())
+      if (this.nowMs() > startMsMax) throw new Error(`the simulated cluster is not ready after ${startMsMax / 1000} s`)
+  }
+
+  tick(): void {
+    this.cluster.world.run(this.nowMs() + tickMs)
+  }
+
+  revisionOf(kind: string): number | undefined {
+    return this.#isApiFaulty ? undefined : this.#objects.revisionOf(kind)
+  }
+
+  followPods(listener: (pod: Pod, isDeleted: boolean) => void): readonly Pod[] {
+    this.#objects.listen('pods', listener)
+    return this.#objects.list('pods')
+  }
+
+  nowMs(): number {
+    return this.cluster.world.nowMs
+  }
+
+  request({ method, path, body, contentType }: ApiCall, timeoutMs: number): PendingResult<ApiResult<unknown>> {
+    return this.#callApi(api => api.call(method, path, body, { timeoutMs, ...(contentType !== undefined && { contentType }) }))
+  }
+
+  watch(path: string, timeoutMs: number, onEvent: (event: WatchEvent<ApiObject>) => void): PendingResult<ApiResult<unknown>> {
+    return this.#callApi(api => watchFlow(api, path, timeoutMs, onEvent))
+  }
+
+  topology(query: TopologyQuery): PendingResult<FaultTopology> {
+    return this.cluster.topology(query)
+  }
+
+  inject(fault: Fault): PendingResult<Injected> {
+    this.#relay?.finishCalls()
+    const pending = this.cluster.inject(fault)
+    return {
+      get done() {
+        return pending.done
+      },
+      get value() {
+        return pending.value?.ok === true ? { ...pending.value, done: pending.value.text } : undefined
+      },
+      get error() {
+        return pending.value?.ok === false ? pending.value.text : undefined
+      }
+    }
+  }
+
+  faults(): PendingResult<FaultList> {
+    // Only the hits of an API rule change while a fault is active.
+    if (this.#faults?.value?.faults.every(({ hits }) => hits === undefined) !== true) this.#faults = this.cluster.list()
+    return this.#faults
+  }
+
+  why(target: string, namespace: string): PendingResult<Explanation> {
+    const causes = this.#history.causes.at()
+    const subject = findSubject(causes, target, namespace)
+    if (!subject.ok) return { done: true, value: undefined, error: subject.error }
+    const { cluster, timeline } = this.cluster.world
+    const components = componentsInTrace(this.#history.actorsAt(this.#history.untilUs))
+    return { done: true, value: explain(causes, subject.object, { components, nowMs: cluster.readAt(timeline.nowUs) }) }
+  }
+
+  advanceClock(byMs: number): PendingResult<unknown> {
+    const { world } = this.cluster
+    const advanced = { done: false, value: undefined }
+    world.advanceCluster(byMs)
+    // The world takes a millisecond for each second that it moves the clock.
+    world.at(world.nowMs + Math.ceil(byMs / 1000), () => Object.assign(advanced, { done: true }))
+    return advanced
+  }
+
+  probe(probe: Probe): PendingResult<ProbeCallResult> {
+    if (probe.command !== undefined)
+      return { done: true, value: undefined, error: 'simulated containers run no command: remove --sim, or call a Service' }
+    this.#relay ??= this.#startRelay?.()
+    return this.#relay?.call(probe) ?? { done: true, value: undefined, error: 'the cluster has no node from which to call a Service' }
+  }
+
+  /** Picks the first apiserver to try in round-robin order, as the load balancer of a real cluster does. */
+  #callApi<R>(work: (api: ApiClient) => Flow<R>): PendingResult<R> {
+    const skipped = this.#requestCount++ % this.#apiserverCount
+    return this.cluster.ask(api => {
+      for (let count = 0; count < skipped; count++) api.reportFailure(api.apiserver)
+      return work(api)
+    })
+  }
+}
+
+function* watchFlow(
+  api: ApiClient,
+  path: string,
+  timeoutMs: number,
+  onEvent: (event: WatchEvent<ApiObject>) => void
+): Flow<ApiResult<unknown>> {
+  const opened = yield* api.watchPath(path, timeoutMs)
+  if (!opened.ok) return opened
+  const { source } = opened.value
+  for (;;) {
+    const batch = yield* source.next(timeoutMs)
+    if (batch.kind === 'end') return ok(undefined)
+    if (batch.kind !== 'items') {
+      source.close()
+      return failed(statusError(0, 'the watch broke'))
+    }
+    for (const chunk of batch.items) for (const event of decodeWatchEvents(chunk)) onEvent(event)
+  }
+}

@@ -1,0 +1,41 @@
+// Holds the last stored version of each object of a simulated cluster. Reading it sends no message.
+
+import type { ObjectRecord, TracedObject } from '../../../runtime/trace/index.js'
+
+type Listener<T> = (object: T, isDeleted: boolean) => void
+
+export class StoredObjects {
+  /** Keyed by the first segment of the store's key, such as `pods`, and then by the rest. */
+  readonly #objects = new Map<string, Map<string, TracedObject>>()
+  readonly #revisions = new Map<string, number>()
+  readonly #listeners = new Map<string, Listener<never>[]>()
+
+  get<T>(resource: string, key: string): T | undefined {
+    return this.#objects.get(resource)?.get(key) as T | undefined
+  }
+
+  list<T>(resource: string): T[] {
+    return [...(this.#objects.get(resource)?.values() ?? [])] as T[]
+  }
+
+  revisionOf(kind: string): number | undefined {
+    return this.#revisions.get(kind)
+  }
+
+  listen<T>(resource: string, listener: Listener<T>): void {
+    this.#listeners.set(resource, [...(this.#listeners.get(resource) ?? []), listener])
+  }
+
+  record({ key: path, object, revision }: ObjectRecord): void {
+    const resource = path.slice(0, path.indexOf('/'))
+    const key = path.slice(resource.length + 1)
+    const objects = this.#objects.get(resource) ?? new Map<string, TracedObject>()
+    const old = objects.get(key)
+    const last = object ?? old
+    if (last === undefined) return
+    if (object === null) objects.delete(key)
+    else this.#objects.set(resource, objects.set(key, object))
+    this.#revisions.set(last.kind, revision)
+    for (const listener of this.#listeners.get(resource) ?? []) listener(last as never, object === null)
+  }
+}

@@ -1,0 +1,128 @@
+// Writes a backup of a running or stopped cluster's store. Unless `acceptLoss` is set, the backup contains every write
+// that was acknowledged before it began. A running cluster's snapshot is verified as it arrives. The file gets its
+// final name only after it has been fully written and synced.
+
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import { callControl, controlSocketPath, NotRunning } from '../../../io/control/node/index.js'
+import { nonEmptyJournalMark } from '../../../runtime/actor/index.js'
+import { replaceFile, restrictToOwner } from '../../../runtime/platform/index.js'
+import { markFileOf, readMark } from '../../../runtime/threads/index.js'
+import {
+  createRestoredMember,
+  isSnapshotError,
+  readStoppedStore,
+  type SnapshotContent,
+  SnapshotReader,
+  type StoppedDisk
+} from '../../../store/member/index.js'
+import type { FreshSnapshot, SnapshotChunkReply } from '../control/store-snapshot.js'
+import { readStoredCluster } from '../read-cluster-metadata.js'
+import { readFileChunks, summarizeSnapshot } from './snapshot-file.js'
+
+interface SaveOptions {
+  readonly dataDir: string
+  /** If set, a stopped cluster that has lost files is backed up from the remaining ones. */
+  readonly acceptLoss?: boolean
+  /** Sends a control request to the running cluster. */
+  ask<R>(method: string, params: unknown, timeoutMs?: number): Promise<R>
+  onProgress(text: string): void
+}
+
+interface SavedSnapshot {
+  readonly content: SnapshotContent
+  readonly loss?: string | undefined
+}
+
+const freshTimeoutMs = 70_000
+const pingTimeoutMs = 2_000
+const progressEveryBytes = 16 << 20
+
+/** In the result, `loss` explains why acknowledged writes may be missing, if that is the case. */
+export async function saveBackup(file: string, options: SaveOptions) {
+  const temporary = `${file}.part`
+  const descriptor = fs.openSync(temporary, 'w', 0o600)
+  const reason = restrictToOwner(temporary)
+  if (reason !== undefined) process.emitWarning(`other users may be able to read the Secrets in ${file}: ${reason}`)
+  let state: SavedSnapshot
+  try {
+    state = (await isRunning(options.dataDir)) ? { content: await saveRunning(descriptor, options) } : saveStopped(descriptor, options)
+    fs.fsyncSync(descriptor)
+  } catch (error) {
+    fs.rmSync(temporary, { force: true })
+    throw error
+  } finally {
+    fs.closeSync(descriptor)
+  }
+  replaceFile(temporary, file)
+  return { file: path.resolve(file), bytes: fs.statSync(file).size, ...summarizeSnapshot(state.content), loss: state.loss }
+}
+
+function isRunning(dataDir: string): Promise<boolean> {
+  return callControl(controlSocketPath(dataDir), { method: 'ping', params: {} }, pingTimeoutMs).then(
+    () => true,
+    error => {
+      if (error instanceof NotRunning) return false
+      throw error
+    }
+  )
+}
+
+async function saveRunning(descriptor: number, { ask, onProgress }: SaveOptions): Promise<SnapshotContent> {
+  const fresh = await ask<FreshSnapshot>('freshSnapshot', {}, freshTimeoutMs)
+  const reader = new SnapshotReader()
+  let { index } = fresh
+  let reportedBytes = 0
+  for (let offset = 0; ; ) {
+    const chunk = await ask<SnapshotChunkReply>('snapshotPart', { member: fresh.member, index, offset })
+    index = chunk.index
+    const bytes = Buffer.from(chunk.base64, 'base64')
+    const problem = reader.add(bytes)
+    if (problem !== undefined) throw new Error(`the snapshot arrived damaged: ${problem.reason}`)
+    fs.writeSync(descriptor, bytes, 0, bytes.length, offset)
+    offset += bytes.length
+    if (offset - reportedBytes >= progressEveryBytes) {
+      reportedBytes = offset
+      onProgress(`${offset} of ${chunk.fileBytes} bytes`)
+    }
+    if (offset >= chunk.fileBytes) break
+    if (bytes.length === 0) throw new Error('the snapshot ends too early')
+  }
+  const outcome = reader.finish()
+  if (isSnapshotError(outcome)) throw new Error(`the snapshot is incomplete: ${outcome.reason}`)
+  return outcome
+}
+
+function saveStopped(descriptor: number, { dataDir, acceptLoss, onProgress }: SaveOptions): SavedSnapshot {
+  const { facts, founders, knownMembers } = readStoredCluster(dataDir)
+  if (knownMembers.length === 0) throw new Error(`${dataDir} has no cluster with a store of its own`)
+  function* disks(): Generator<readonly [string, StoppedDisk]> {
+    for (const member of knownMembers) {
+      yield [member, stoppedDisk(dataDir, member)]
+      onProgress(`read ${member}`)
+    }
+  }
+  const { content, loss } = readStoppedStore(facts.id, founders, disks())
+  if (content === undefined) throw new Error(`nothing can be saved: ${loss}. Put the files back, or restore an earlier backup`)
+  if (loss !== undefined && acceptLoss !== true)
+    throw new Error(`${loss}: acknowledged writes may be missing. Put the files back, or save what is left with --accept-loss`)
+  const member = createRestoredMember(facts.id, content.header.membership.voters, '', content.mvcc)
+  let offset = 0
+  for (const piece of member.pieces) offset += fs.writeSync(descriptor, piece, 0, piece.length, offset)
+  return { content, loss }
+}
+
+function stoppedDisk(dataDir: string, member: string): StoppedDisk {
+  const directory = path.join(dataDir, 'disks', member)
+  function* segments(): Generator<{ sequence: number; bytes: Uint8Array }> {
+    for (const name of fs.existsSync(directory) ? fs.readdirSync(directory).sort() : []) {
+      const sequence = /^segment-(\d{8})$/.exec(name)?.[1]
+      if (sequence !== undefined) yield { sequence: Number(sequence), bytes: new Uint8Array(fs.readFileSync(path.join(directory, name))) }
+    }
+  }
+  const readFile = (name: string): Iterable<Uint8Array> | undefined => {
+    const file = path.join(directory, name)
+    return fs.existsSync(file) ? readFileChunks(file) : undefined
+  }
+  return { segments: segments(), mark: readMark(markFileOf(dataDir, member)) ?? nonEmptyJournalMark, readFile }
+}

@@ -1,0 +1,46 @@
+// Reads and verifies backup files, and summarizes their contents.
+
+import { createHash } from 'node:crypto'
+import * as fs from 'node:fs'
+import { defaultVersion, versionKey } from '../../../kubernetes/feature-gates/index.js'
+import type { SnapshotContent } from '../../../store/member/index.js'
+
+export const backupChunkBytes = 1 << 20
+const sha256Bytes = 32
+const paddedTo = 512
+
+export function summarizeSnapshot({ header, mvcc }: SnapshotContent) {
+  const found = mvcc.range({ key: '\0', end: '\0', countOnly: true })
+  if ('type' in found) throw new Error(found.message)
+  const stored = mvcc.range({ key: versionKey })
+  const value = 'type' in stored ? undefined : stored.kvs[0]?.value
+  const kubernetesVersion: string = value === undefined ? defaultVersion : JSON.parse(new TextDecoder().decode(value)).kubernetesVersion
+  return { kubernetesVersion, clusterId: header.clusterId, revision: mvcc.revision, keys: found.count }
+}
+
+/**
+ * Reads a snapshot file in chunks. If the file ends with the SHA-256 that etcdctl appends, that checksum is verified
+ * and not yielded.
+ */
+export function* readFileChunks(file: string): Generator<Uint8Array> {
+  const descriptor = fs.openSync(file, 'r')
+  try {
+    const size = fs.fstatSync(descriptor).size
+    const end = size % paddedTo === sha256Bytes ? size - sha256Bytes : size
+    const hash = createHash('sha256')
+    for (let offset = 0; offset < end; ) {
+      const bytes = new Uint8Array(Math.min(backupChunkBytes, end - offset))
+      const read = fs.readSync(descriptor, bytes, 0, bytes.length, offset)
+      if (read === 0) throw new Error(`${file} became shorter while it was read`)
+      offset += read
+      hash.update(bytes.subarray(0, read))
+      yield bytes.subarray(0, read)
+    }
+    if (end === size) return
+    const expected = Buffer.alloc(sha256Bytes)
+    fs.readSync(descriptor, expected, 0, sha256Bytes, end)
+    if (!hash.digest().equals(expected)) throw new Error(`${file} is damaged: its SHA-256 checksum does not match`)
+  } finally {
+    fs.closeSync(descriptor)
+  }
+}

@@ -1,0 +1,34 @@
+// Lists a cluster's problems at one moment, as `kabuki status` would have reported them.
+
+import type { Problem } from '../../../kubernetes/health/index.js'
+import {
+  type ComponentState,
+  healthOf,
+  problemsOf,
+  quorumSubject,
+  selectProblems,
+  worstHealthOf
+} from '../../../kubernetes/health/index.js'
+import type { ClusterHistory } from '../cluster/index.js'
+import { isRemovalReason } from './leaders.js'
+import { isOutsideCluster, machineOf } from './wording.js'
+
+// These are re-exported here because an index file that refers to another index makes the bundler include all of it,
+// even the scheduler (see build/dashboard/bypass-index-modules.ts).
+export { healthOf, quorumSubject, selectProblems, worstHealthOf }
+
+export function problemsAt(history: ClusterHistory, us: number): Problem[] {
+  const actors = history
+    .actorsAt(us)
+    .filter(({ address, actor }) => actor === 'fabric' || actor === 'dns' || !isOutsideCluster(machineOf(address)))
+  const removedMachines = new Set(actors.flatMap(({ address, reason }) => (isRemovalReason(reason) ? [machineOf(address)] : [])))
+  const isRemoved = ({ address, actor }: ComponentState): boolean =>
+    (actor === 'store' || actor === 'etcd') && removedMachines.has(machineOf(address))
+  const { cuts, slowMs } = history.networkAt(us)
+  return problemsOf({
+    components: actors.filter(component => !isRemovalReason(component.reason) && !isRemoved(component)),
+    cuts,
+    slowMs,
+    objects: history.objectRecordsAt(us)
+  })
+}

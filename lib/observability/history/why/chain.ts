@@ -1,0 +1,138 @@
+// Follows recorded causes backwards from some changes, and lists what it finds in the order of cause and effect.
+
+import type { Cause } from '../../../runtime/trace/index.js'
+import type { CauseFinder, Found, Lookup } from './causes.js'
+import type { Fault } from './fault-spans.js'
+import { type Change, type History, isWrite, type Recorded } from './history.js'
+import { isImportant } from './importance.js'
+import { machineOf } from './names.js'
+import { authorOf, describeChange, describeFault } from './sentences.js'
+
+/** One fault, write or decision that led to a change. */
+export interface Step {
+  readonly type: 'fault' | 'write' | 'decision'
+  /** The time on the cluster's clock, in milliseconds since 1970. */
+  readonly timeMs: number
+  /** The time in the cluster's trace, in microseconds. It is 0 if the cluster has no dashboard. */
+  readonly atUs: number
+  readonly text: string
+  readonly author: string
+  /** The address of the actor that acted. It is absent for a fault and for a request from outside. */
+  readonly address?: string
+  /** The object, as `Kind.group/namespace/name`. */
+  readonly object?: string
+  readonly revision?: number
+  /** The ID of the fault. */
+  readonly fault?: string
+  readonly reason?: string
+  /** False for a write that only passed a change on, such as an update of a status. */
+  readonly isImportant: boolean
+  /** The indexes of the steps that caused this one. */
+  readonly causes: readonly number[]
+  /** What the record cannot say about this step's causes. */
+  readonly gap?: string
+}
+
+interface Link extends Found {
+  readonly causes: Link[]
+  gap: string | undefined
+  /** A position that is later than those of all causes. Two threads may record a cause and its effect out of order. */
+  order: number
+}
+
+const stepsMax = 100
+
+const isFault = (record: Found['record']): record is Fault => record.entry.type === 'fault'
+
+export class Chain {
+  readonly #history: History
+  readonly #finder: CauseFinder
+  readonly #links = new Map<Found['record'], Link>()
+
+  constructor(history: History, finder: CauseFinder) {
+    this.#history = history
+    this.#finder = finder
+  }
+
+  /** Adds a record with everything that led to it. */
+  add(found: Found): void {
+    this.#link(found)
+  }
+
+  /** Adds what a record gives as its causes, without the record itself. */
+  addCauses(causes: readonly Cause[], effect: Recorded): void {
+    for (const lookup of causes.map(cause => this.#finder.find(cause, effect)))
+      if (typeof lookup !== 'string') for (const found of lookup) this.#link(found)
+  }
+
+  /** `subject` is the object that the question is about. */
+  steps(subject: string): Step[] {
+    const links = [...this.#links.values()].sort((a, b) => a.order - b.order)
+    return links.map(link => {
+      const { record, aspects, gap } = link
+      const common = { timeMs: record.clusterMs, atUs: record.atUs }
+      const causes = [...new Set(link.causes)].map(cause => links.indexOf(cause))
+      if (isFault(record))
+        return {
+          type: 'fault',
+          ...common,
+          text: describeFault(record),
+          author: record.address === 'nemesis' ? 'nemesis' : 'You',
+          fault: record.entry.id,
+          isImportant: true,
+          causes
+        }
+      const { type, object, why } = record.entry
+      const address = isWrite(record) ? record.entry.from : record.address
+      return {
+        type,
+        ...common,
+        text: describeChange(this.#history, record, subject, aspects),
+        author: authorOf(record),
+        ...(address !== undefined && { address }),
+        object,
+        ...(isWrite(record) && { revision: record.entry.revision }),
+        ...(why?.reason !== undefined && { reason: why.reason }),
+        isImportant: aspects !== undefined || causes.length === 0 || this.#isImportant(record),
+        causes,
+        ...(gap !== undefined && { gap })
+      }
+    })
+  }
+
+  #isImportant(record: Found['record']): boolean {
+    return isFault(record) || !isWrite(record) || record.entry.why?.reason !== undefined || isImportant(this.#history, record)
+  }
+
+  #link(found: Found): Link {
+    const { record } = found
+    const known = this.#links.get(record)
+    if (known !== undefined) return known
+    const link: Link = { ...found, causes: [], gap: undefined, order: record.position }
+    this.#links.set(record, link)
+    if (isFault(record)) return link
+    if (this.#links.size >= stepsMax) link.gap = `The chain is cut off after ${stepsMax} steps.`
+    else this.#linkCauses(link, record)
+    for (const cause of link.causes) link.order = Math.max(link.order, cause.order + 1 / stepsMax)
+    return link
+  }
+
+  #linkCauses(link: Link, change: Change): void {
+    const { why } = change.entry
+    const lookups: Lookup[] = (why?.causes ?? []).map(cause => this.#finder.find(cause, change))
+    const found = lookups.flatMap(lookup => (typeof lookup === 'string' ? [] : lookup))
+    const followed = why?.isBatch === true ? this.#decidingCandidates(found) : found
+    for (const cause of followed) if (this.#links.size < stepsMax || this.#links.has(cause.record)) link.causes.push(this.#link(cause))
+    link.gap = lookups.find(lookup => typeof lookup === 'string')
+    if (why?.isBatch === true && followed.length > 1)
+      link.gap ??= `${authorOf(change)} handled several changes at once, and any of them may have been the deciding one.`
+    const isFromComponent = isWrite(change) && change.entry.from !== undefined && machineOf(change.entry.from) !== 'root'
+    if (isFromComponent && lookups.length === 0 && why?.reason === undefined) link.gap = `${authorOf(change)} recorded no cause for this.`
+  }
+
+  /** The important changes in a batch are followed. If it has none, the first one is, since that started the work. */
+  #decidingCandidates(batch: readonly Found[]): readonly Found[] {
+    const important = batch.filter(({ record }) => this.#isImportant(record))
+    return important.length > 0 ? important : batch.slice(0, 1)
+  }
+}

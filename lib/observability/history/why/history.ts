@@ -1,0 +1,99 @@
+// Indexes the records of a cluster's history. Any record may be missing, because the history is bounded.
+
+import { addToMultimap } from '../../../runtime/std/index.js'
+import type { DecisionEntry, HistoryEntry, HistoryRecord, HoldEntry, WriteEntry } from '../../../runtime/trace/index.js'
+import { FaultSpans } from './fault-spans.js'
+
+/** A record with an entry of a known type, and its position in the history. */
+export interface Recorded<Entry extends HistoryEntry = HistoryEntry> extends Omit<HistoryRecord, 'what' | 'entry'> {
+  readonly entry: Entry
+  readonly position: number
+}
+
+export type Write = Recorded<WriteEntry>
+export type Decision = Recorded<DecisionEntry>
+export type Change = Write | Decision
+
+export const isWrite = (recorded: Recorded): recorded is Write => recorded.entry.type === 'write'
+
+export class History {
+  readonly faults = new FaultSpans()
+  /** The time of the oldest record, on the cluster's clock. */
+  readonly sinceMs: number | undefined
+  readonly #writes = new Map<number, Write>()
+  readonly #decisions = new Map<string, Decision>()
+  readonly #changes = new Map<string, Change[]>()
+  readonly #holds = new Map<string, Recorded<HoldEntry>[]>()
+  /** For each holder, the position at which its current instance started. */
+  readonly #holderStarts = new Map<string, number>()
+
+  /** `records` must be in the order in which they were recorded. */
+  constructor(records: readonly HistoryRecord[]) {
+    this.sinceMs = records[0]?.clusterMs
+    let position = 0
+    for (const { atUs, clusterMs, address, entry } of records) this.#add({ atUs, clusterMs, address, entry, position: position++ })
+  }
+
+  write(revision: number): Write | undefined {
+    return this.#writes.get(revision)
+  }
+
+  decision(id: string): Decision | undefined {
+    return this.#decisions.get(id)
+  }
+
+  /** Returns the names of all objects that have changed or been held. One from before the record began may only have a hold. */
+  *objects(): Generator<string> {
+    yield* this.#changes.keys()
+    for (const object of this.#holds.keys()) if (!this.#changes.has(object)) yield object
+  }
+
+  /** Returns the writes to all objects with this name, and the decisions about them, oldest first. */
+  changesOf(object: string): readonly Change[] {
+    return this.#changes.get(object) ?? []
+  }
+
+  /** Two API servers may record their writes out of order, so the revision decides. */
+  lastWriteOf(object: string): Write | undefined {
+    let last: Write | undefined
+    for (const change of this.changesOf(object)) if (isWrite(change) && change.entry.revision > (last?.entry.revision ?? 0)) last = change
+    return last
+  }
+
+  /** Returns the writes that led to this one, newest first, back to the object's creation or to a gap. */
+  *lineage(write: Write | undefined): Generator<Write> {
+    for (let current = write; current !== undefined; current = this.#previous(current)) yield current
+  }
+
+  /** Returns the holds on an object that have not ended. Those on an earlier object with the same name do not count. */
+  holdsOn(object: string): Recorded<HoldEntry>[] {
+    const removal = this.changesOf(object).findLast(change => isWrite(change) && change.entry.changes.includes('deleted'))
+    const latest = new Map((this.#holds.get(object) ?? []).map(hold => [hold.entry.holder, hold]))
+    return [...latest.values()].filter(
+      ({ entry, position }) => entry.text !== '' && position > Math.max(this.#holderStarts.get(entry.holder) ?? -1, removal?.position ?? -1)
+    )
+  }
+
+  #previous({ entry }: Write): Write | undefined {
+    return entry.previous < entry.revision ? this.#writes.get(entry.previous) : undefined
+  }
+
+  #add(recorded: Recorded): void {
+    const { entry } = recorded
+    switch (entry.type) {
+      case 'write':
+        this.#writes.set(entry.revision, recorded as Write)
+        return addToMultimap(this.#changes, entry.object, recorded as Write)
+      case 'decision':
+        this.#decisions.set(entry.id, recorded as Decision)
+        return addToMultimap(this.#changes, entry.object, recorded as Decision)
+      case 'hold':
+        if (entry.object === '') return void this.#holderStarts.set(entry.holder, recorded.position)
+        return addToMultimap(this.#holds, entry.object, recorded as Recorded<HoldEntry>)
+      case 'fault':
+        return this.faults.add({ ...recorded, entry })
+      case 'hit':
+        return this.faults.addHit(entry.id, entry.client, recorded.position)
+    }
+  }
+}

@@ -1,0 +1,65 @@
+// Formats an explanation for a terminal, so that it fits one screen.
+
+import { formatCount, toPrintableLine, wrapText } from '../../../runtime/std/index.js'
+import type { Step } from './chain.js'
+import type { Explanation } from './explanation.js'
+
+const linesMax = 22
+const waitingLinesMax = 12
+const timeWidth = 10
+const secondsPerDay = 86_400
+
+/** Formats the time of day in UTC, as Kubernetes' timestamps have it. */
+export function formatTimeOfDay(timeMs: number): string {
+  const seconds = Math.floor(timeMs / 1000) % secondsPerDay
+  return [seconds / 3600, (seconds / 60) % 60, seconds % 60].map(part => String(Math.floor(part)).padStart(2, '0')).join(':')
+}
+
+const wrap = (text: string, width: number): string[] => wrapText(toPrintableLine(text), width).split('\n')
+
+function linesOf({ timeMs, text, gap }: Step, width: number): string[] {
+  const lines = wrap(gap === undefined ? text : `${text} (${gap})`, width - timeWidth)
+  return lines.map((line, index) => (index === 0 ? formatTimeOfDay(timeMs) : '').padEnd(timeWidth) + line)
+}
+
+/** Returns the steps that a reader needs: the important ones, those with a gap, and the change itself. */
+export const shortChainOf = ({ steps }: Explanation): Step[] =>
+  steps.filter((step, index) => step.isImportant || step.gap !== undefined || index === steps.length - 1)
+
+/** Returns each wait with the faults and requests that led to it, unless an earlier line has already shown them. */
+export function shortWaitsOf({ steps, waiting }: Explanation): { readonly text: string; readonly origins: readonly Step[] }[] {
+  const keyOf = ({ timeMs, text }: Step): string => `${timeMs} ${text}`
+  const shown = new Set(steps.map(keyOf))
+  return waiting.map(wait => {
+    const origins = wait.steps.filter(step => step.causes.length === 0 && !shown.has(keyOf(step)))
+    for (const origin of origins) shown.add(keyOf(origin))
+    return { text: wait.text, origins }
+  })
+}
+
+/** When there is no room for all steps, those with the lowest rank are left out. */
+function rankOf(step: Step, index: number, chain: readonly Step[]): number {
+  if (index === chain.length - 1) return 4
+  if (step.causes.length === 0) return 3
+  if (step.gap !== undefined) return 2
+  return step.reason === undefined ? 0 : 1
+}
+
+export function formatExplanation(explanation: Explanation, width = 80): string {
+  const indented = (step: Step): string[] => linesOf(step, width - 2).map(line => `  ${line}`)
+  const waiting = shortWaitsOf(explanation).flatMap(({ text, origins }) => [...wrap(text, width), ...origins.flatMap(indented)])
+  const waitingLines = waiting.length <= waitingLinesMax ? waiting : [...waiting.slice(0, waitingLinesMax - 1), '`-o json` shows more.']
+  const chain = shortChainOf(explanation)
+  const steps = chain.map((step, index) => ({ lines: linesOf(step, width), rank: rankOf(step, index, chain) }))
+  const shown = new Set(steps)
+  let lineCount = steps.reduce((sum, { lines }) => sum + lines.length, waitingLines.length)
+  for (const step of [...steps].sort((a, b) => a.rank - b.rank).slice(0, -1)) {
+    if (lineCount <= (shown.size === steps.length ? linesMax : linesMax - 1)) break
+    shown.delete(step)
+    lineCount -= step.lines.length
+  }
+  const omitted = steps.length - shown.size
+  const note = omitted === 0 ? [] : [`${' '.repeat(timeWidth)}(\`-o json\` has ${formatCount(omitted, 'more step')}.)`]
+  const stepLines = [...shown].flatMap(({ lines }) => lines)
+  return [...(chain.length === 0 ? ['The last change is older than the record.'] : stepLines), ...note, ...waitingLines].join('\n')
+}

@@ -1,0 +1,88 @@
+// Explains what an object is waiting for. The component that holds back has published its reason. If that component
+// cannot work, its published reason may be out of date, and its condition is the answer instead.
+
+import type { Cause } from '../../../runtime/trace/index.js'
+import { type ClusterView, findObstacle } from './availability.js'
+import type { Fault } from './fault-spans.js'
+import { type Change, isWrite, type Recorded, type Write } from './history.js'
+import { actorOf, describeActor, fillIn, nodeNamed } from './names.js'
+import { needsOf } from './responsibility.js'
+import { describeChange, toSentence } from './sentences.js'
+
+export interface Waiting {
+  readonly object: string
+  readonly text: string
+  /** The component that has to act, if there is one. */
+  readonly component?: string | undefined
+  readonly faults: readonly Fault[]
+  /** The record of a published reason, and the causes that it gives. */
+  readonly hold?: { readonly record: Recorded; readonly causes: readonly Cause[] }
+}
+
+const objectsMax = 6
+
+export function findWaiting(view: ClusterView, subject: string): Waiting[] {
+  const waiting: Waiting[] = []
+  const objects = new Set([subject])
+  for (const object of objects) {
+    const { found, waitsFor } = waitingOf(view, object, subject)
+    for (const item of found) if (!waiting.some(({ text }) => text === item.text)) waiting.push(item)
+    for (const other of waitsFor) if (objects.size < objectsMax) objects.add(other)
+  }
+  return waiting
+}
+
+function waitingOf(view: ClusterView, object: string, subject: string): { found: Waiting[]; waitsFor: string[] } {
+  const { history } = view
+  const last = history.lastWriteOf(object)
+  const found: Waiting[] = []
+  const waitsFor: string[] = []
+  if (last?.entry.changes.includes('deleted') === true) return { found, waitsFor }
+  const state = last?.entry.state
+  const node = state?.node === undefined ? undefined : nodeNamed(state.node)
+  const nodeState = node === undefined ? undefined : history.lastWriteOf(node)?.entry.state
+  const holds = history.holdsOn(object).filter(({ entry }) => findObstacle(view, entry.holder, undefined) === undefined)
+  const blocked = new Set<string>()
+  for (const { component, text } of state === undefined ? [] : needsOf(object, state, nodeState)) {
+    const obstacle = component === undefined ? undefined : findObstacle(view, component, lastRequestOf(view, last))
+    if (obstacle !== undefined) blocked.add(component ?? '')
+    const isHeld = obstacle === undefined && holds.some(({ entry }) => entry.holder === component)
+    // A published reason says more than the need, except that it does not say that the object is Terminating.
+    if (text !== undefined && (!isHeld || state?.terminating !== undefined))
+      found.push({ object, text: toSentence(fillIn(text, object, subject)), component, faults: [] })
+    if (obstacle !== undefined) found.push({ object, text: obstacle.text, component, faults: obstacle.faults })
+  }
+  for (const record of holds.filter(({ entry }) => !blocked.has(entry.holder))) {
+    const { holder, text, causes = [], author = describeActor(record.address) } = record.entry
+    const sentence = toSentence(`${author} ${fillIn(text, object, subject)}`)
+    found.push({ object, text: sentence, component: holder, faults: [], hold: { record, causes } })
+    waitsFor.push(...(record.entry.waitsFor ?? []))
+  }
+  if (state?.unschedulable !== undefined) found.push(...refusedEvictions(view, object, subject))
+  // A pod on a failed node is evicted only after that node has been tainted.
+  const isOnFailedNode = nodeState !== undefined && nodeState.Ready !== 'True' && state?.terminating === undefined
+  if (node !== undefined && isOnFailedNode) waitsFor.push(node)
+  return { found, waitsFor }
+}
+
+/** Returns what the API server has refused since a node was cordoned, for the pods that are still on it. */
+function refusedEvictions({ history }: ClusterView, node: string, subject: string): Waiting[] {
+  const cordon = [...history.lineage(history.lastWriteOf(node))].find(({ entry }) => entry.changes.includes('unschedulable'))
+  const isRefusal = (change: Change): boolean =>
+    !isWrite(change) && actorOf(change.address) === 'apiserver' && change.position > (cordon?.position ?? -1)
+  const found: Waiting[] = []
+  for (const object of history.objects()) {
+    const refusal = history.changesOf(object).findLast(isRefusal)
+    const last = refusal && history.lastWriteOf(object)?.entry
+    const isOnNode = last?.state?.node !== undefined && nodeNamed(last.state.node) === node && last.state.terminating === undefined
+    if (refusal === undefined || !isOnNode || last.changes.includes('deleted')) continue
+    if (found.push({ object, text: describeChange(history, refusal, subject), faults: [] }) === objectsMax) break
+  }
+  return found
+}
+
+/** A component need not have seen the status that it wrote itself. */
+function lastRequestOf({ history }: ClusterView, last: Write | undefined): Write | undefined {
+  for (const write of history.lineage(last)) if (write.entry.subresource !== 'status') return write
+  return undefined
+}

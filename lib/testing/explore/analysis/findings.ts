@@ -1,0 +1,225 @@
+// Merges anomalies into findings, grouped by what differs from the reference. A race in the operator causes anomalies
+// in unrelated plans, so a finding is attributed to a fault only if it reproduces with that fault and rarely or never
+// without it.
+
+import { firstLines } from '../../../runtime/std/index.js'
+import { type Anomaly, findAnomalies, phaseMatchesReference } from './anomalies.js'
+import type { Reference } from './fault-free-reference.js'
+import type { Plan } from './fault-plan.js'
+import { type IdGeneralizer, idGeneralizerFor } from './group-similar-objects.js'
+import { type OracleName, type Symptom, symptomRanks } from './oracle.js'
+import type { RecordedRun } from './recorded-run.js'
+
+export interface ConfirmationRuns {
+  /** The run in which the anomaly first appeared. */
+  readonly first: RecordedRun
+  /** Reruns of the same plan, in which the operator gets the full `--patience` timeout to recover. */
+  readonly replays: readonly RecordedRun[]
+  /** Runs without a fault. For a plan that skips a step, one of them leaves that step out. */
+  readonly controls: readonly RecordedRun[]
+}
+
+export interface Finding {
+  /** Identifies the difference independently of the plan, for example `missing:secret:default/web`. */
+  readonly id: string
+  /** The ids of all merged anomalies. Which of them becomes `id` depends on the plans that ran. */
+  readonly ids: readonly string[]
+  /** The less specific ids that earlier releases printed. An `--accept` file may still have them. */
+  readonly formerIds?: readonly string[]
+  /** A `note` cannot be fixed in the operator, or did not reproduce. `unconfirmed` means that the plan was not rerun. */
+  readonly verdict: 'finding' | 'note' | 'unconfirmed'
+  readonly oracle: OracleName
+  readonly title: string
+  readonly step: string
+  /** The differences, most significant first. No text in a finding contains a Secret's value. */
+  readonly lines: readonly string[]
+  /** Describes the write that caused the problem, or the missing write that would have prevented it. */
+  readonly harm?: string
+  readonly why?: string
+  readonly isMendedByRestart?: boolean
+  /** The plan whose fault causes the problem. It is unset if the problem is not attributed to a fault. */
+  readonly plan?: Plan
+  /** The update plan that revealed the problem. */
+  readonly change?: { readonly id: string; readonly text: string }
+  /** Two versions of an object, as YAML. Updating from the first to the second and back reproduces the problem. */
+  readonly manifests?: readonly [string, string]
+  readonly withFault: ReproductionCount
+  readonly withoutFault: ReproductionCount
+  readonly otherPlans: readonly string[]
+  /** True if operators usually do this work only after their application has responded. */
+  readonly mayNeedApplication?: boolean
+  /** True for a note that would be a finding, if the operator had its application. The exploration then has no verdict. */
+  readonly isBlocked?: true
+  /** A run that shows the finding. It contains Secrets. */
+  readonly run: RecordedRun
+}
+
+export interface ReproductionCount {
+  readonly times: number
+  readonly of: number
+}
+
+type FindingDetails = Pick<Finding, 'id' | 'oracle' | 'title' | 'lines' | 'run'> & Partial<Finding>
+
+/** By default, the result is a note about the last step of its run. */
+export const findingWithoutFault = (details: FindingDetails, times: number): Finding => ({
+  ids: [details.id],
+  verdict: 'note',
+  step: details.step ?? details.run.steps.at(-1)?.name ?? '',
+  withFault: { times: 0, of: 0 },
+  withoutFault: { times, of: times },
+  otherPlans: [],
+  ...details
+})
+
+interface Observation {
+  readonly anomaly: Anomaly
+  readonly run: RecordedRun
+}
+
+export const linesMax = 8
+export const shorten = (lines: readonly string[], max = linesMax): readonly string[] =>
+  lines.length <= max ? lines : firstLines(lines, max - 1)
+/** A permanent symptom that is observed this many times is reported as a finding, even if no single plan reproduces it. */
+const raceObservationsMin = 3
+
+/** Merges the anomalies of all runs. Confirmed findings are sorted first, starting with those closest to a root cause. */
+export function mergeIntoFindings(reference: Reference, trials: readonly ConfirmationRuns[]): Finding[] {
+  const controls = trials.flatMap(trial => trial.controls)
+  const runs = new Set([...reference.inputRuns, ...trials.flatMap(({ first, replays }) => [first, ...replays]), ...controls])
+  const checkedRuns = [...runs].filter(({ omitted }) => omitted === undefined)
+  const controlOf = ({ plan }: RecordedRun): RecordedRun | undefined =>
+    plan?.skips && controls.filter(({ omitted }) => omitted === plan.step).sort((a, b) => b.steps.length - a.steps.length)[0]
+  const observations = checkedRuns.flatMap(run => findAnomalies(reference, run, controlOf(run)).map(anomaly => ({ anomaly, run })))
+  const findings = groupByCause(
+    observations.filter(({ anomaly }) => !anomaly.isNote),
+    idGeneralizerFor(reference)
+  ).flatMap(group => findingOf(reference, group, checkedRuns) ?? [])
+  const noteObservations = observations.filter(({ anomaly }) => anomaly.isNote && !anomaly.isBeforeFault)
+  const notes = [...new Set(noteObservations.map(({ anomaly }) => anomaly.symptoms[0].excuse))].map(why => {
+    const group = noteObservations.filter(({ anomaly }) => anomaly.symptoms[0].excuse === why)
+    const note = describeFinding(reference, group, group[0] as Observation, checkedRuns, true)
+    // Prefix the id, because the same difference can be a finding under another fault, and output files are named after the id.
+    const keepsId = group[0]?.anomaly.symptoms[0].keepsId && !findings.some(({ id }) => id === note.id)
+    return { ...note, id: keepsId ? note.id : `note:${note.id}`, verdict: 'note' as const, why: why ?? '' }
+  })
+  const order = ({ verdict }: Finding): number => ['finding', 'unconfirmed', 'note'].indexOf(verdict)
+  return [...findings, ...notes].sort((a, b) => order(a) - order(b))
+}
+
+/**
+ * Groups anomalies by cause. Two anomalies have the same cause if they share a leading symptom. An anomaly whose
+ * leading symptoms are only consequences also joins another anomaly that has all of those symptoms.
+ */
+function groupByCause(observations: readonly Observation[], generalizeId: IdGeneralizer): Observation[][] {
+  const rankOf = ({ anomaly }: Observation): number => symptomRanks.indexOf(anomaly.symptoms[0].rank)
+  const groups: { readonly leads: Set<string>; readonly members: Observation[] }[] = []
+  for (const observation of observations.toSorted((a, b) => rankOf(a) - rankOf(b))) {
+    const leads = leadingSymptomIds(observation.anomaly).map(generalizeId)
+    const hasAll = ({ anomaly }: Observation): boolean =>
+      leads.every(id => anomaly.symptoms.some(symptom => generalizeId(symptom.id) === id))
+    const sharing = groups.filter(group => leads.some(id => group.leads.has(id)))
+    const isConsequence = sharing.length === 0 && rankOf(observation) >= symptomRanks.indexOf('effect')
+    const mayExplain = (other: Observation): boolean => rankOf(other) > symptomRanks.indexOf('finalizer') && hasAll(other)
+    const [target, ...others] = isConsequence ? groups.filter(({ members }) => members.some(mayExplain)).slice(0, 1) : sharing
+    if (target === undefined) groups.push({ leads: new Set(leads), members: [observation] })
+    else {
+      for (const id of [...leads, ...others.flatMap(other => [...other.leads])]) target.leads.add(id)
+      target.members.push(...others.flatMap(({ members }) => members), observation)
+      for (const other of others) groups.splice(groups.indexOf(other), 1)
+    }
+  }
+  return groups.map(({ members }) => members)
+}
+
+/**
+ * Returns the ids of the violated invariants and of the highest-ranked other symptoms. A violated invariant alone does
+ * not identify the cause.
+ */
+function leadingSymptomIds({ symptoms }: Anomaly): string[] {
+  const rank = symptoms.find(symptom => symptom.rank !== 'promise')?.rank
+  return symptoms.filter(symptom => symptom.rank === 'promise' || symptom.rank === rank).map(({ id }) => id)
+}
+
+/** Returns undefined if the operator was only slow. */
+function findingOf(reference: Reference, group: readonly Observation[], checkedRuns: readonly RecordedRun[]): Finding | undefined {
+  const isConclusive = ({ anomaly, run }: Observation): boolean => run.isPatient === true || anomaly.symptoms.some(isPermanent)
+  const withFault = group.filter(({ anomaly }) => !anomaly.isBeforeFault)
+  const withoutFault = group.filter(({ anomaly }) => anomaly.isBeforeFault)
+  const repeatsOf = ({ run }: Observation): ReproductionCount => countWithFault(run.plan, group, checkedRuns)
+  const withVerdict = (verdict: Finding['verdict'], observation: Observation, isCausedByFault: boolean): Finding => ({
+    ...describeFinding(reference, group, observation, checkedRuns, isCausedByFault),
+    verdict
+  })
+  const rateOf = ({ times, of }: ReproductionCount): number => times / Math.max(1, of)
+  const [repeated] = withFault
+    .filter(member => repeatsOf(member).times > 1 && isConclusive(member))
+    .sort((a, b) => rateOf(repeatsOf(b)) - rateOf(repeatsOf(a)))
+  if (repeated !== undefined) {
+    const faultFreeRate = rateOf(countWithoutFault(repeated.anomaly.step, group.filter(isConclusive), checkedRuns))
+    return withVerdict('finding', repeated, faultFreeRate === 0 || (faultFreeRate <= 1 / 4 && rateOf(repeatsOf(repeated)) === 1))
+  }
+  const faultFree = withoutFault.find(({ anomaly }) => anomaly.symptoms.some(isPermanent)) ?? withoutFault.filter(isConclusive)[1]
+  if (faultFree !== undefined) return withVerdict('finding', faultFree, false)
+  const replayed = withFault.filter(member => repeatsOf(member).of > 1)
+  const permanent = withFault.filter(member => member.anomaly.symptoms.some(isPermanent))
+  if (permanent[0] !== undefined && replayed.length > 0 && permanent.length >= raceObservationsMin)
+    return withVerdict('finding', permanent[0], false)
+  const notReplayed = withFault.find(({ run }) => !replayed.some(other => other.run.plan?.kind === run.plan?.kind))
+  if (notReplayed !== undefined) return withVerdict('unconfirmed', notReplayed, true)
+  const isSlow = ({ run }: Observation): boolean =>
+    checkedRuns.some(other => other.plan?.id === run.plan?.id && other.steps.some(({ silenceMs }) => silenceMs > run.patienceMs))
+  const once = group.find(isConclusive) ?? (group.some(isSlow) ? undefined : group[0])
+  return once && { ...withVerdict('note', once, !once.anomaly.isBeforeFault), why: 'It did not happen again when the run was repeated.' }
+}
+
+const isStateAnomaly = ({ symptoms }: Anomaly): boolean =>
+  symptoms.some(({ oracle }) => ['state', 'left-over', 'finalizer'].includes(oracle))
+const isPermanent = ({ mayHeal }: Symptom): boolean => !mayHeal
+
+function countWithFault(plan: Plan | undefined, group: readonly Observation[], checkedRuns: readonly RecordedRun[]): ReproductionCount {
+  const runs = checkedRuns.filter(run => plan !== undefined && run.plan?.id === plan.id && run.fired !== undefined)
+  return { times: runs.filter(run => group.some(member => member.run === run && !member.anomaly.isBeforeFault)).length, of: runs.length }
+}
+
+function countWithoutFault(step: string, group: readonly Observation[], checkedRuns: readonly RecordedRun[]): ReproductionCount {
+  const affectedRuns = new Set(group.filter(({ anomaly }) => anomaly.isBeforeFault).map(({ run }) => run))
+  const clean = checkedRuns.filter(run => run.plan === undefined && !affectedRuns.has(run) && run.steps.some(({ name }) => name === step))
+  return { times: affectedRuns.size, of: affectedRuns.size + clean.length }
+}
+
+function describeFinding(
+  reference: Reference,
+  group: readonly Observation[],
+  { anomaly, run }: Observation,
+  checkedRuns: readonly RecordedRun[],
+  isCausedByFault: boolean
+): Omit<Finding, 'verdict'> {
+  const plan = isCausedByFault ? run.plan : undefined
+  const harm = anomaly.symptoms.slice(0, linesMax).reduce<string | undefined>((found, symptom) => found ?? symptom.harm?.(), undefined)
+  const step = run.steps.find(({ name }) => name === anomaly.step)
+  const isRestartOfPlan = run.plan?.kind === 'restart' || (run.plan?.kind === 'upgrade' && run.plan.step === anomaly.step)
+  const restart = !isRestartOfPlan && !anomaly.isNote && step?.restart
+  const plans = new Set(
+    group.flatMap(member => (member.anomaly.isBeforeFault || member.run.plan === undefined ? [] : [member.run.plan.id]))
+  )
+  return {
+    id: anomaly.key,
+    ids: [...new Set([anomaly.key, ...group.map(member => member.anomaly.key)])],
+    formerIds: [...new Set(group.flatMap(member => member.anomaly.symptoms[0].formerIds ?? []))],
+    oracle: anomaly.oracle,
+    title: anomaly.title,
+    step: anomaly.step,
+    lines: shorten([...new Set(anomaly.symptoms.map(({ line }) => line))]),
+    ...(harm !== undefined && { harm }),
+    ...(restart &&
+      anomaly.symptoms.some(({ mayHeal }) => mayHeal) &&
+      isStateAnomaly(anomaly) && { isMendedByRestart: phaseMatchesReference(reference, run, step, restart) }),
+    ...(plan !== undefined && { plan }),
+    withFault: countWithFault(run.plan, group, checkedRuns),
+    withoutFault: countWithoutFault(anomaly.step, group, checkedRuns),
+    mayNeedApplication: anomaly.symptoms[0].mayNeedApplication === true,
+    otherPlans: [...plans].filter(id => id !== plan?.id),
+    run
+  }
+}

@@ -1,0 +1,92 @@
+// Parses an experiment's `cluster` field, and rejects the options that are not permitted or not supported where the experiment runs.
+
+import { parseVersion } from '../../../kubernetes/feature-gates/index.js'
+import { type ConfigReader, isMap } from '../../../kubernetes/object/index.js'
+import { leaderElectionError, storeTimingError } from '../../../kubernetes/topology/index.js'
+import { type ClusterOption, type ClusterOptionName, clusterOptions } from './cluster-options.js'
+import { type Experiment, type ExperimentClusterConfig, ExperimentError, formatProblemAt } from './experiment.js'
+import { readDuration } from './value-parsers.js'
+
+const isText = (value: unknown): boolean => typeof value === 'string'
+const plainTypes = {
+  flag: [(value: unknown) => typeof value === 'boolean', 'true or false'],
+  number: [Number.isFinite, 'a number'],
+  text: [isText, 'a string'],
+  list: [Array.isArray, 'a list'],
+  paths: [(value: unknown) => [value].flat().every(isText), 'a path or a list of paths'],
+  map: [isMap, 'a map']
+} as const
+
+export function readCluster(fields: ConfigReader): ExperimentClusterConfig {
+  const specified = Object.entries(clusterOptions).filter(([name]) => fields.has(name))
+  const config: ExperimentClusterConfig = Object.fromEntries(specified.map(([name, option]) => [name, readValue(fields, name, option)]))
+  if (config.zones?.every(zone => isText(zone) && /^[a-z0-9]([\w.-]{0,61}[a-z0-9])?$/i.test(zone)) === false)
+    fields.fault('zones', 'must be names of letters and digits')
+  if (Number(config.stores) % 2 === 0) fields.fault('stores', 'must be an odd number')
+  const timingError = storeTimingError(config)
+  if (timingError !== undefined) fields.fault(fields.has('electionTimeoutMs') ? 'electionTimeoutMs' : 'heartbeatIntervalMs', timingError)
+  const nodeGraceMs = readDuration(fields, 'nodeGrace', clusterOptions.nodeGraceMs.type.min)
+  if (nodeGraceMs !== undefined && config.nodeGraceMs !== undefined) fields.fault('nodeGrace', 'is the same as nodeGraceMs: remove one')
+  const electionError = leaderElectionError(config)
+  if (electionError !== undefined)
+    fields.fault(fields.has('leaderElectLeaseDurationMs') ? 'leaderElectLeaseDurationMs' : 'leaderElectRenewDeadlineMs', electionError)
+  fields.end('is not an option of startCluster: see docs/reference/start-cluster.md')
+  return { ...config, ...(nodeGraceMs !== undefined && { nodeGraceMs }) }
+}
+
+function readValue(fields: ConfigReader, name: string, { type }: ClusterOption): unknown {
+  if (typeof type === 'object') return 'min' in type ? fields.whole(name, type.min, type) : fields.text(name, type)
+  const value = fields.raw(name)
+  if (type !== 'version') return plainTypes[type][0](value) ? value : fields.fault(name, `must be ${plainTypes[type][1]}`)
+  try {
+    return parseVersion(value) // YAML reads an unquoted 1.36 as a number.
+  } catch (error) {
+    return fields.fault(name, (error as Error).message)
+  }
+}
+
+/** Throws an `ExperimentError` that lists the options that give access outside the cluster, each followed by `advice`. */
+export function rejectHostAccess(experiment: Experiment, advice: string): void {
+  rejectOptions(experiment, (option, value) => {
+    const access = hostAccessOf(option, value)
+    return access && `${access}: ${advice}`
+  })
+}
+
+/** Throws an ExperimentError that lists the options that the simulator would ignore. */
+export function rejectUnsimulatedOptions(experiment: Experiment, where: 'command' | 'browser'): void {
+  rejectOptions(experiment, (option, value) => {
+    const { simulator } = option
+    const advice = 'remove it, or use `kabuki chaos run` without --sim'
+    if (simulator === undefined || hostAccessOf(option, value) !== undefined) return `the simulator does not support it: ${advice}`
+    if (typeof simulator === 'object' && (simulator.only ?? value) !== value)
+      return `the simulator supports only ${simulator.only}: ${advice}`
+    return simulator === 'validated' && where === 'browser' ? 'a browser does not support it: use `kabuki chaos run --sim`' : undefined
+  })
+}
+
+export const unsimulatedOptionWarnings = (experiment: Experiment): string[] =>
+  findProblems(experiment, ({ simulator }, value) =>
+    typeof simulator === 'object' && (simulator.uses ?? value) !== value
+      ? `the simulator always uses \`${simulator.uses}\`: to test \`${value}\`, use \`kabuki chaos run\` without --sim`
+      : undefined
+  )
+
+function hostAccessOf({ hostAccess }: ClusterOption, value: unknown): string | undefined {
+  if (value === false || (Array.isArray(value) && value.length === 0)) return undefined
+  return typeof hostAccess === 'function' ? hostAccess(value) : hostAccess
+}
+
+type FindProblem = (option: ClusterOption, value: unknown) => string | undefined
+
+function findProblems(experiment: Experiment, findProblem: FindProblem): string[] {
+  return Object.entries(experiment.cluster ?? {}).flatMap(([name, value]) => {
+    const problem = findProblem(clusterOptions[name as ClusterOptionName], value)
+    return problem === undefined ? [] : [formatProblemAt(experiment, `cluster.${name}`, problem)]
+  })
+}
+
+function rejectOptions(experiment: Experiment, findProblem: FindProblem): void {
+  const problems = findProblems(experiment, findProblem)
+  if (problems.length > 0) throw new ExperimentError(problems.join('\n'))
+}

@@ -1,0 +1,121 @@
+// The interface that an experiment needs from a cluster, on threads (lib/tools/chaos/runner) or in the simulator (lib/hosts/simulator/node). The
+// runner is a generator that the host resumes on every tick, so it needs no promises or clock, and is deterministic in virtual time.
+
+import type { Fault, FaultList, FaultTopology, Injected, TopologyQuery } from '../../../faults/index.js'
+import type { ApiResult, WatchEvent } from '../../../kubernetes/client/index.js'
+import type { Pod } from '../../../kubernetes/kinds/index.js'
+import type { ApiObject } from '../../../kubernetes/object/index.js'
+import type { Explanation } from '../../../observability/history/why/index.js'
+import type { CallsRecord } from '../../../runtime/trace/index.js'
+import type { ClientBatch, ClientBatchResult } from '../clients/index.js'
+import type { Probe, ProbeCallResult } from '../probe/index.js'
+
+export interface ExperimentHost {
+  readonly name: 'threads' | 'simulator'
+  /** Returns monotonic time, which is not affected by changes to the cluster's clock. */
+  nowMs(): number
+  /** Sends an API request as the administrator. */
+  request(call: ApiCall, timeoutMs: number): PendingResult<ApiResult<unknown>>
+  /** Passes each event to the callback until the watch ends or times out. */
+  watch(path: string, timeoutMs: number, onEvent: (event: WatchEvent<ApiObject>) => void): PendingResult<ApiResult<unknown>>
+  topology(query: TopologyQuery): PendingResult<FaultTopology>
+  inject(fault: Fault): PendingResult<Injected>
+  faults(): PendingResult<FaultList>
+  advanceClock(byMs: number): PendingResult<unknown>
+  /** Answers as `kabuki why` does. It fails if the record has no change of the object. */
+  why?(target: string, namespace: string): PendingResult<Explanation>
+  /** Calls a Service once, from inside the cluster. */
+  probe(probe: Probe): PendingResult<ProbeCallResult>
+  /** Returns when an object of that kind last changed, if the host knows that and no fault can have hit the API. */
+  revisionOf?(kind: string): number | undefined
+  /** Returns the pods, and reports each change at the moment when it is stored. */
+  followPods?(listener: (pod: Pod, isDeleted: boolean) => void): readonly Pod[]
+  /** Adds a record to the run's trace, whose time is that of `nowMs`. This is absent if the host keeps no such trace. */
+  readonly trace?: ((record: CallsRecord) => void) | undefined
+  /** Starts a shell command. This is absent if no external program can reach the cluster. */
+  run?(command: string): RunningCommand
+  /** Runs a command in a container, without using the API or the network. This is absent if containers run no programs. */
+  exec?(command: ContainerCommand): PendingResult<ContainerCommandResult>
+  /** Has a long-lived process in a container perform operations. This is present if `exec` is. */
+  perform?(batch: ClientBatch): PendingResult<ClientBatchResult>
+}
+
+export interface ContainerCommand {
+  readonly node: string
+  readonly namespace: string
+  readonly pod: string
+  readonly container: string
+  readonly argv: readonly string[]
+  readonly timeoutMs: number
+}
+
+/** After an `error`, the command may or may not have run. */
+export type ContainerCommandResult =
+  | { readonly code: number; readonly stdout: string; readonly stderr: string; readonly timedOut: boolean; readonly isTruncated: boolean }
+  | { readonly error: string }
+
+export interface ApiCall {
+  readonly method: 'GET' | 'POST' | 'PATCH' | 'DELETE'
+  readonly path: string
+  readonly body?: object
+  readonly contentType?: string
+}
+
+/** The result of an asynchronous call, which the caller polls. Once `done` is true, it holds either `value` or `error`. */
+export interface PendingResult<V> {
+  readonly done: boolean
+  readonly value: V | undefined
+  readonly error?: string | undefined
+}
+
+export interface RunningCommand {
+  readonly exitCode: PendingResult<number>
+  /** Returns the tail of the command's output. */
+  output(): string
+  /** Kills the command and all its child processes. */
+  stop(): void
+}
+
+/** Work that spans ticks: each `yield` waits for the next one. */
+export type Task<R> = Generator<void, R, void>
+
+/**
+ * Thrown if a call to the host is rejected or fails, or if the experiment refers to something that the cluster lacks.
+ * The run then has no verdict.
+ */
+export class ExperimentRunError extends Error {
+  readonly path: string | undefined
+
+  constructor(message: string, path?: string) {
+    super(message)
+    this.path = path
+  }
+}
+
+export function* awaitResult<V>(pending: PendingResult<V>, path?: string): Task<V> {
+  while (!pending.done) yield
+  if (pending.error !== undefined) throw new ExperimentRunError(pending.error, path)
+  return pending.value as V
+}
+
+export function* sleep(host: Pick<ExperimentHost, 'nowMs'>, forMs: number): Task<void> {
+  for (const deadlineMs = host.nowMs() + forMs; host.nowMs() < deadlineMs; ) yield
+}
+
+/** Runs tasks concurrently. If one returns false or throws, the others are cancelled, which runs their `finally` blocks. */
+export function* runConcurrently(tasks: readonly Task<boolean>[]): Task<boolean> {
+  const running = new Set(tasks)
+  try {
+    for (;;) {
+      for (const task of running) {
+        const { done, value } = task.next()
+        if (done === true && !value) return false
+        if (done === true) running.delete(task)
+      }
+      if (running.size === 0) return true
+      yield
+    }
+  } finally {
+    for (const task of running) task.return(false)
+  }
+}

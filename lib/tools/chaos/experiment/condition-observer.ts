@@ -1,0 +1,122 @@
+// Checks whether conditions hold now, by a deadline, for a period, or always. A condition that cannot be read does not
+// hold.
+//
+// For a condition on API objects, `always` checks every change. This includes changes made while the API was
+// unreachable, unless the watch cannot be resumed and the objects must be listed again. All other checks poll every
+// `pollIntervalMs`, so they can miss shorter states.
+
+import { type ApiResult, isExpired } from '../../../kubernetes/client/index.js'
+import { objectKey } from '../../../kubernetes/object/index.js'
+import { describeApiError, type ExperimentApiClient, type ListedObjects, listPath } from './api-client.js'
+import { awaitResult, type ExperimentHost, ExperimentRunError, sleep, type Task } from './cluster-interface.js'
+import {
+  type ComponentSelection,
+  type ConditionItem,
+  type ConditionResult,
+  type ExperimentCondition,
+  evaluateCondition,
+  type ObjectSelection
+} from './expected-condition.js'
+
+type Evaluate = (items: readonly ConditionItem[]) => ConditionResult
+
+const pollIntervalMs = 100
+/** Watches are short, so that a watch on an unresponsive apiserver is soon replaced. */
+const watchSeconds = 1
+const watchTimeoutMs = 3_000
+
+export class ConditionObserver {
+  readonly #host: ExperimentHost
+  readonly #client: ExperimentApiClient
+
+  constructor(host: ExperimentHost, client: ExperimentApiClient) {
+    this.#host = host
+    this.#client = client
+  }
+
+  *check(condition: ExperimentCondition): Task<ConditionResult> {
+    const { of: selection } = condition
+    if ('parts' in selection) return evaluateCondition(condition, yield* this.#findComponents(selection))
+    const list = yield* this.#client.list(selection)
+    return list.ok ? evaluateCondition(condition, list.value.items) : { holds: false, text: describeApiError(list.error) }
+  }
+
+  /** Polls until the result's `holds` equals `expected`, or the time is up. */
+  *pollUntil(check: () => Task<ConditionResult>, expected: boolean, forMs: number): Task<ConditionResult> {
+    for (const deadlineMs = this.#host.nowMs() + forMs; ; yield* sleep(this.#host, pollIntervalMs)) {
+      const result = yield* check()
+      if (result.holds === expected || this.#host.nowMs() >= deadlineMs) return result
+    }
+  }
+
+  /**
+   * Reads the initial state, and returns a task that keeps checking the condition from there. That task ends when the
+   * condition fails, or when it has held until `isFinished` returned true.
+   */
+  *always(condition: ExperimentCondition, isFinished: () => boolean): Task<Task<ConditionResult>> {
+    const { of: selection } = condition
+    if ('parts' in selection) return this.#poll(condition, isFinished)
+    return yield* this.follow(selection, items => evaluateCondition(condition, items), isFinished)
+  }
+
+  /** Like `always`, but passes the selected objects to `evaluate` at first and after every change. */
+  *follow(selection: ObjectSelection, evaluate: Evaluate, isFinished: () => boolean): Task<Task<ConditionResult>> {
+    const first = yield* this.#client.list(selection)
+    if (!first.ok) throw new ExperimentRunError(describeApiError(first.error), selection.path)
+    return this.#watchChanges(evaluate, selection, first, isFinished)
+  }
+
+  *#poll(condition: ExperimentCondition, isFinished: () => boolean): Task<ConditionResult> {
+    for (; ; yield* sleep(this.#host, pollIntervalMs)) {
+      const result = yield* this.check(condition)
+      if (!result.holds || isFinished()) return { ...result, text: result.holds ? '' : result.text }
+    }
+  }
+
+  *#watchChanges(
+    evaluate: Evaluate,
+    selection: ObjectSelection,
+    first: ApiResult<ListedObjects>,
+    isFinished: () => boolean
+  ): Task<ConditionResult> {
+    const resource = yield* this.#client.resolveResource(selection)
+    let items: Map<string, ConditionItem> | undefined
+    let [revision, changes] = ['', 0]
+    let result: ConditionResult = { holds: true, text: '' }
+    for (let isLast = false; result.holds && !isLast; ) {
+      if (revision === '') {
+        const list: ApiResult<ListedObjects> = items === undefined ? first : yield* this.#client.list(selection)
+        if (!list.ok) {
+          yield* sleep(this.#host, pollIntervalMs)
+          continue
+        }
+        items = new Map(list.value.items.map(item => [objectKey(item.metadata), item]))
+        revision = list.value.revision
+        result = evaluate(list.value.items)
+      }
+      const wasFinished = isFinished()
+      const query = { watch: true, resourceVersion: revision, allowWatchBookmarks: true, timeoutSeconds: watchSeconds }
+      const watch = this.#host.watch(listPath(resource, selection, query), watchTimeoutMs, ({ type, object }) => {
+        revision = type === 'ERROR' ? '' : (object.metadata.resourceVersion ?? '')
+        if (type === 'ERROR' || type === 'BOOKMARK' || !result.holds || items === undefined) return
+        if (type === 'DELETED') items.delete(objectKey(object.metadata))
+        else items.set(objectKey(object.metadata), object)
+        changes++
+        result = evaluate([...items.values()])
+      })
+      while (!watch.done && result.holds) yield
+      if (watch.value?.ok === false && isExpired(watch.value.error)) revision = ''
+      if (watch.value?.ok === false) yield* sleep(this.#host, pollIntervalMs)
+      else isLast = wasFinished && revision !== ''
+    }
+    return result.holds ? { holds: true, text: `through ${changes} ${changes === 1 ? 'change' : 'changes'}` } : result
+  }
+
+  *#findComponents({ parts: name, path }: ComponentSelection): Task<readonly ConditionItem[]> {
+    const { parts } = yield* awaitResult(this.#host.topology({ pods: false, zones: false }))
+    const found = parts.filter(({ role, address }) => role === name || address === name)
+    if (found.length > 0) return found
+    const roles = new Set(parts.map(({ role }) => role).filter(role => !role.endsWith('-controller')))
+    throw new ExperimentRunError(`there is no component ${name}: name an address, a controller, or one of ${[...roles].join(', ')}`, path)
+  }
+}

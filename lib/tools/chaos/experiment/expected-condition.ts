@@ -1,0 +1,156 @@
+// A condition selects objects or components, tests each one, and counts those that pass. Without bounds, it holds if at least one is
+// selected and all pass, like `kubectl wait`.
+
+import { healthOf } from '../../../kubernetes/health/index.js'
+import { type ConfigReader, isMap, type JsonPath, parseJsonPath, parseLabelSelector } from '../../../kubernetes/object/index.js'
+import { firstNames } from '../../../runtime/std/index.js'
+import type { TracedObject } from '../../../runtime/trace/index.js'
+import type { Bounds } from './experiment.js'
+import { formatBounds, isBounded, isWithin, readBounds, readCount } from './value-parsers.js'
+
+/** Selects objects in kubectl's syntax, such as `pods` or `deployment/web`. */
+export interface ObjectSelection {
+  readonly path: string
+  readonly resource: string
+  readonly name: string | undefined
+  readonly namespace: string
+  readonly selector: string
+}
+
+/** Selects components and controllers, by role or by address. */
+export interface ComponentSelection {
+  readonly path: string
+  readonly parts: string
+}
+
+export interface ExperimentCondition {
+  readonly of: ObjectSelection | ComponentSelection
+  readonly tests: readonly ItemTest[]
+  readonly count: Bounds
+  readonly text: string
+}
+
+interface ItemTest {
+  readonly text: string
+  /** Describes the item's actual state if it fails the test. Returns undefined if it passes. */
+  failure(item: ConditionItem): string | undefined
+}
+
+/** An API object, or a component of the cluster's topology. */
+export type ConditionItem = object
+
+export interface ConditionResult {
+  readonly holds: boolean
+  /** A description of the observed state, for the report. */
+  readonly text: string
+}
+
+const listedItemsMax = 3
+const testsMax = 10
+
+export function readCondition(fields: ConfigReader): ExperimentCondition {
+  const parts = fields.text('parts')
+  const selection = parts === '' ? readSelection(fields) : { path: fields.at('parts'), parts }
+  const tests = [...(parts === '' ? objectTests(fields) : []), ...pathTests(fields, 'where', true), ...pathTests(fields, 'unless', false)]
+  const [exactly, bounds] = [readCount(fields, 'count'), readBounds(fields, readCount)]
+  if (exactly !== undefined && isBounded(bounds)) fields.fault('count', 'cannot be combined with atLeast or atMost')
+  const count = exactly === undefined ? bounds : { atLeast: exactly, atMost: exactly }
+  const subject = 'parts' in selection ? parts : formatObjectSelection(selection)
+  const testsText = tests.map(({ text }) => text).join(', ')
+  const text = isBounded(count) ? `${formatBounds(count, String)} of ${subject} ${testsText}` : `${subject} ${testsText || 'exists'}`
+  return { of: selection, tests, count, text: text.trim() }
+}
+
+export const formatObjectSelection = ({ resource, name, namespace, selector }: ObjectSelection): string =>
+  [name === undefined ? resource : `${resource}/${name}`, selector && `(${selector})`, namespace !== 'default' && `in ${namespace}`]
+    .filter(Boolean)
+    .join(' ')
+
+export function readObjectName(fields: ConfigReader, key: string): ObjectSelection {
+  const errorsBefore = fields.faults.length
+  const [, resource = '', name] = /^([\w.-]+)(?:\/([^\s/]+))?$/.exec(fields.text(key)) ?? []
+  if (resource === '' && fields.faults.length === errorsBefore) fields.fault(key, 'must name objects as kubectl does: pods, deployment/web')
+  return { path: fields.at(key), resource: resource.toLowerCase(), name, namespace: fields.text('namespace') || 'default', selector: '' }
+}
+
+export function readSelection(fields: ConfigReader, key = 'get'): ObjectSelection {
+  const [name, selector] = [readObjectName(fields, key), fields.text('selector')]
+  const parsed = parseLabelSelector(selector)
+  if (!parsed.ok) fields.fault('selector', parsed.fault)
+  return { ...name, selector }
+}
+
+function objectTests(fields: ConfigReader): ItemTest[] {
+  const tests: ItemTest[] = []
+  const condition = fields.text('condition')
+  if (condition !== '') {
+    const [, type, status = 'True'] = /^([\w./-]+)(?:=(True|False|Unknown))?$/.exec(condition) ?? []
+    const path = parseJsonPath(`.status.conditions[?(@.type=="${type}")].status`)
+    if (type === undefined || path === undefined)
+      fields.fault('condition', 'must be a condition type with an optional status, such as Ready or Ready=False')
+    else tests.push({ ...valueTest(type, path, status, true), text: condition })
+  }
+  if (fields.raw('healthy') !== undefined) {
+    const shouldMatch = fields.flag('healthy', true)
+    const failure = (item: ConditionItem) =>
+      isHealthy(item as TracedObject) === shouldMatch ? undefined : healthOf(item as TracedObject).text || 'healthy'
+    tests.push({ text: shouldMatch ? 'healthy' : 'not healthy', failure })
+  }
+  return tests
+}
+
+/** Whether an object is healthy, by the same rules as `kabuki status`. */
+export const isHealthy = (object: TracedObject): boolean => ['good', 'over'].includes(healthOf(object).level)
+
+function pathTests(fields: ConfigReader, key: string, shouldMatch: boolean): ItemTest[] {
+  const values = fields.raw(key) ?? {}
+  if (!isMap(values) || Object.keys(values).length > testsMax) {
+    fields.fault(key, `must be a map of up to ${testsMax} paths, such as { spec.nodeName: worker-1 }`)
+    return []
+  }
+  return Object.entries(values).flatMap(([name, value]) => {
+    const path = parseJsonPath(name.replace(/^\.?/, '.'))
+    if (path === undefined || /^[{$]/.test(name))
+      fields.fault(`${key}.${name}`, 'must be a path such as status.phase or spec.taints[*].key')
+    else if (typeof value === 'object' && value !== null) fields.fault(`${key}.${name}`, 'must be text, a number, true, false or null')
+    else return [valueTest(name, path, value, shouldMatch)]
+    return []
+  })
+}
+
+/**
+ * Builds a test of the value at a path. Null matches a missing field. So do 0, false and the empty string, because the
+ * API omits most zero values.
+ */
+function valueTest(name: string, path: JsonPath, value: unknown, shouldMatch: boolean): ItemTest {
+  return {
+    text: `${name}${shouldMatch ? '=' : '!='}${value}`,
+    failure(item) {
+      const found = path.find(item)
+      const isFound = found.length === 0 ? !value : value !== null && found.some(actual => String(actual) === String(value))
+      const formatted = found.map(actual => (typeof actual === 'string' ? actual : JSON.stringify(actual)))
+      return isFound === shouldMatch ? undefined : found.length === 0 ? `no ${name}` : `${name} is ${firstNames(formatted, listedItemsMax)}`
+    }
+  }
+}
+
+export function evaluateCondition({ tests, count }: ExperimentCondition, items: readonly ConditionItem[]): ConditionResult {
+  const results = items.map(item => ({
+    name: nameOf(item),
+    why: tests.map(test => test.failure(item)).find(reason => reason !== undefined)
+  }))
+  const passing = results.filter(({ why: reason }) => reason === undefined).map(({ name }) => name)
+  const failing = results.flatMap(({ name, why: reason }) => (reason === undefined ? [] : [`${name}: ${reason}`]))
+  const holds = isBounded(count) ? isWithin(passing.length, count) : passing.length > 0 && failing.length === 0
+  if (items.length === 0) return { holds, text: 'none found' }
+  const ratioText = `${passing.length} of ${items.length}`
+  if (holds) return { holds, text: items.length === 1 ? '' : ratioText }
+  const offending = passing.length > (count.atMost ?? passing.length) ? passing : failing
+  const list = [
+    ...offending.slice(0, listedItemsMax),
+    ...(offending.length > listedItemsMax ? [`${offending.length - listedItemsMax} more`] : [])
+  ].join('; ')
+  return { holds, text: items.length === 1 && failing.length === 1 ? list : `${ratioText}${list && ` (${list})`}` }
+}
+
+const nameOf = (item: ConditionItem): string => ('address' in item ? String(item.address) : (item as TracedObject).metadata.name)

@@ -1,0 +1,200 @@
+// Calls a Service or the API at a steady rate, without waiting for earlier calls, and counts the responses.
+
+import { faultKindOf } from '../../../faults/index.js'
+import type { FailedServiceCall } from '../diagnosis/index.js'
+import {
+  failedCall,
+  inFlightCallsMax,
+  OutageTracker,
+  type ProbeCallResult,
+  pauseWarnings,
+  probeIntervalMs,
+  withBaseline
+} from '../probe/index.js'
+import { CallTracer } from './call-tracer.js'
+import { type ApiCall, awaitResult, type ExperimentHost, sleep, type Task } from './cluster-interface.js'
+import type { ObjectSelection } from './expected-condition.js'
+import type { ActionStep, Experiment, ProbeWithBounds } from './experiment.js'
+import type { Disruption } from './step-executor.js'
+import { SampleRecorder } from './timeline.js'
+import { isBounded } from './value-parsers.js'
+
+/** The ConfigMap that the `api/write` probe writes to. It is deleted at the end of the run. */
+export const probeObject: ObjectSelection = {
+  path: '',
+  resource: 'configmaps',
+  name: 'kabuki-probe',
+  namespace: 'kube-system',
+  selector: ''
+}
+
+/** The state of the experiment run that a prober needs. */
+export interface ProberRunState {
+  /** The start of the run, on the host's clock. */
+  readonly startedMs: number
+  readonly disruptions: readonly Disruption[]
+  isFinished(): boolean
+}
+
+const failedCallsMax = 100_000
+
+export class ExperimentProber {
+  readonly probe: ProbeWithBounds
+  readonly stats: OutageTracker
+  readonly samples: SampleRecorder
+  /** A diagnosis sets this to an empty list, which then collects the failed calls. */
+  failedCalls: Omit<FailedServiceCall, 'probe' | 'service'>[] | undefined
+  successesInARow = 0
+  readonly #host: ExperimentHost
+  readonly #activeDisruptions = new Map<Disruption, (endedMs: number) => void>()
+  /** How many of the disruptions have been recorded in the statistics. */
+  #recordedCount = 0
+  #writes = 0
+  /** True if the experiment says how its simulated servers behave. */
+  readonly #hasModel: boolean
+  #target: ProbeWithBounds['call']
+
+  constructor(host: ExperimentHost, probe: ProbeWithBounds, experiment?: Pick<Experiment, 'probes' | 'simulator'>) {
+    this.#hasModel = experiment?.simulator !== undefined
+    this.#host = host
+    this.probe = probe
+    this.stats = new OutageTracker(probe.everyMs)
+    this.samples = new SampleRecorder(probe.name, this.#hasModel ? experiment?.probes.length : 1)
+    this.#target = probe.call
+  }
+
+  /**
+   * Makes calls that are not counted until one succeeds, and later calls are compared with that one. Returns the reason
+   * if none succeeds in time.
+   */
+  *awaitResponse(withinMs: number): Task<string | undefined> {
+    for (const deadlineMs = this.#host.nowMs() + withinMs; ; yield* sleep(this.#host, probeIntervalMs)) {
+      const response = yield* this.#call()
+      if (response.isAnswered && typeof this.#target !== 'string') {
+        this.#target = withBaseline(this.#target, response)
+        this.stats.observe(response)
+      }
+      if (response.isAnswered) return undefined
+      if (this.#host.nowMs() >= deadlineMs) return response.why
+    }
+  }
+
+  /** Returns warnings about what the probe could not detect in a run with these steps. */
+  warnings(steps: readonly ActionStep[]): string[] {
+    const { name, call, latencyMs } = this.probe
+    const warnings = [...this.stats.report().warnings]
+    const actions = steps.flatMap(step => (step.verb === 'fault' ? [step.fault.action] : []))
+    if (typeof call !== 'string') warnings.push(...pauseWarnings(call, actions))
+    if (this.#host.name === 'simulator') {
+      const mayChange = !this.#hasModel && steps.some(({ verb }) => verb === 'apply' || verb === 'patch')
+      if (typeof call !== 'string' && (mayChange || call.path !== '/' || (call.statuses ?? call.body) !== undefined))
+        warnings.push(
+          'the simulator runs no server, so it did not check the port, path, status or body: also use `kabuki chaos run` without --sim'
+        )
+      if (typeof call !== 'string' && mayChange)
+        warnings.push('simulated containers listened at once: to test readiness probes, add `simulator: { listenAfter: 3s }`')
+      if (latencyMs.some(({ bounds }) => isBounded(bounds)))
+        warnings.push(
+          'latency in the simulator does not include the time that a server computes: also use `kabuki chaos run` without --sim'
+        )
+    }
+    return warnings.map(warning => `${name}: ${warning}`)
+  }
+
+  *#call(): Task<ProbeCallResult> {
+    const call = this.#target
+    const { path, timeoutMs } = this.probe
+    if (typeof call !== 'string') return yield* awaitResult(this.#host.probe(call), `${path}.call`)
+    const request: ApiCall = call === 'api/read' ? { method: 'GET', path: '/api/v1/namespaces/default' } : this.#nextWriteRequest()
+    const startedMs = this.#host.nowMs()
+    const response = yield* awaitResult(this.#host.request(request, timeoutMs))
+    const tookMs = Math.min(timeoutMs, this.#host.nowMs() - startedMs)
+    if (response.ok) return { isAnswered: true, why: '', tookMs }
+    return { ...failedCall(response.error.message), ...(tookMs >= timeoutMs - 1 && { tookMs }) }
+  }
+
+  /** Makes calls until the run is over, and then waits for the outstanding responses. */
+  *run(state: ProberRunState): Task<boolean> {
+    const tracer = this.#host.trace === undefined ? undefined : new CallTracer(this.#host, this.probe)
+    try {
+      return yield* this.#makeCalls(state, tracer)
+    } finally {
+      tracer?.flush()
+    }
+  }
+
+  *#makeCalls({ startedMs, isFinished, disruptions }: ProberRunState, tracer: CallTracer | undefined): Task<boolean> {
+    const pendingCalls: { readonly atMs: number; readonly task: Task<ProbeCallResult>; response?: ProbeCallResult | undefined }[] = []
+    for (let dueMs = 0; pendingCalls.length > 0 || !isFinished(); yield) {
+      while (pendingCalls.length === 0 && this.#host.nowMs() - startedMs < dueMs - 0.5 && !isFinished()) yield
+      const atMs = Math.round(this.#host.nowMs() - startedMs)
+      if (atMs >= dueMs && !isFinished()) {
+        if (pendingCalls.filter(({ response }) => response === undefined).length < inFlightCallsMax)
+          pendingCalls.push({ atMs, task: this.#call() })
+        dueMs = atMs - (atMs % this.probe.everyMs) + this.probe.everyMs
+      }
+      for (const call of pendingCalls.filter(({ response }) => response === undefined)) {
+        call.response = call.task.next().value ?? undefined
+        if (call.response === undefined) continue
+        const { isAnswered, why, tookMs = atMs - call.atMs } = call.response
+        if (!isAnswered && (this.failedCalls?.length ?? 0) < failedCallsMax)
+          this.failedCalls?.push({ atMs: call.atMs, untilMs: atMs, why, node: call.response.node, refusal: call.response.refusal })
+        this.samples.add({ atMs: call.atMs, tookMs, outcome: isAnswered ? 'succeeded' : 'failed', detail: why })
+      }
+      // A call is attributed to a fault when the call is recorded, so the faults must be recorded first.
+      while (this.#recordedCount < disruptions.length && disruptions[this.#recordedCount]?.response?.done !== false)
+        this.#recordDisruption(disruptions[this.#recordedCount++] as Disruption, startedMs)
+      for (
+        let [first] = pendingCalls;
+        first?.response !== undefined && this.#recordedCount === disruptions.length;
+        [first] = pendingCalls
+      ) {
+        this.stats.recordCall(first.atMs, first.response)
+        tracer?.add(startedMs + first.atMs, first.response)
+        this.successesInARow = first.response.isAnswered ? this.successesInARow + 1 : 0
+        pendingCalls.shift()
+      }
+    }
+    return true
+  }
+
+  /** Polls the active faults, and records in the statistics when each one ends. */
+  *trackFaultEnds({ startedMs, isFinished }: ProberRunState): Task<boolean> {
+    for (; !isFinished(); yield* sleep(this.#host, probeIntervalMs)) {
+      while (this.#activeDisruptions.size === 0 && !isFinished()) yield
+      const active = [...this.#activeDisruptions]
+      if (active.length === 0) continue
+      const { faults } = yield* awaitResult(this.#host.faults())
+      for (const [disruption, end] of active) {
+        if (disruption.response === undefined ? !disruption.isFinished : faults.some(({ id }) => id === disruption.response.value?.id))
+          continue
+        end(Math.round(this.#host.nowMs() - startedMs))
+        this.#activeDisruptions.delete(disruption)
+      }
+    }
+    return true
+  }
+
+  #recordDisruption(disruption: Disruption, startedMs: number): void {
+    const { step, atMs, response } = disruption
+    if (step.verb === 'fault' && (response?.value === undefined || faultKindOf(step.fault).endsFaults === true)) return
+    // A Service keeps working without the control plane, but the API does not, so only Service and pod probes set this flag.
+    const isOfControlPlane =
+      typeof this.probe.call !== 'string' && response?.value?.targets.every(name => name.startsWith('control-')) === true
+    this.#activeDisruptions.set(
+      disruption,
+      this.stats.recordFault({ text: step.name, atMs: Math.round(atMs - startedMs), isOfControlPlane })
+    )
+  }
+
+  /** Builds a write with a new value each time, because a write that changes nothing does not reach the store. */
+  #nextWriteRequest(): ApiCall {
+    const { name, namespace } = probeObject
+    return {
+      method: 'PATCH',
+      path: `/api/v1/namespaces/${namespace}/configmaps/${name}?fieldManager=kabuki-probe&force=true`,
+      body: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { call: String(++this.#writes) } },
+      contentType: 'application/apply-patch+yaml'
+    }
+  }
+}

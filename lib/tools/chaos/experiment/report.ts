@@ -1,0 +1,152 @@
+// The result of an experiment, as `-o json` prints it and as text.
+
+import { warningLine } from '../../../faults/index.js'
+import { formatDuration, wrapText } from '../../../runtime/std/index.js'
+import { acceptedLines, type Judgement, unwrappedFieldLines, type Verdict } from '../../findings/index.js'
+import { formatProbeReport, type ProbeReport } from '../probe/index.js'
+import type { ExperimentDiagnosis } from './diagnosis-recorder.js'
+import type { ProbeWithBounds } from './experiment.js'
+import type { Timeline } from './timeline.js'
+import { formatBounds, isBounded, isWithin } from './value-parsers.js'
+import { type WorkloadReport, workloadLines } from './workload/workload-report.js'
+
+export interface ExperimentReport {
+  /** `error` means that there is no verdict; `errors` says why. */
+  readonly result: Verdict
+  readonly file: string
+  readonly question: string
+  readonly answer: string
+  readonly host: 'threads' | 'simulator'
+  readonly seed: number
+  /** The duration of the run. All times in the report are measured from the first step. */
+  readonly tookMs: number
+  readonly checks: readonly ExperimentCheck[]
+  readonly probes: readonly (ProbeReport & { readonly name: string })[]
+  /** This is present if the experiment has a workload, and the run reached its final read. */
+  readonly workload?: WorkloadReport
+  /** This is present if the experiment sets `diagnose`, and the run reached its end. */
+  readonly diagnosis?: ExperimentDiagnosis
+  /** The data for the HTML page, which `-o json` omits. */
+  readonly timeline?: Timeline
+  readonly notes: readonly string[]
+  /** What the run left untested, such as the part of its target that a fault did not reach. */
+  readonly warnings: readonly string[]
+  readonly errors: readonly string[]
+  /** The trace hash, which is the same for identical simulator runs. */
+  readonly hash?: string
+  /** The time of the first step in the trace of a simulator run. */
+  readonly startedMs?: number | undefined
+}
+
+export interface ExperimentCheck {
+  readonly group: 'step' | 'always' | 'eventually' | 'probe' | 'workload' | 'diagnosis'
+  readonly name: string
+  readonly line: number
+  readonly result: 'passed' | 'failed' | 'skipped'
+  /** Why a failed check does not fail the run. */
+  readonly excuse?: 'accepted' | 'undecided'
+  readonly atMs: number
+  readonly tookMs: number
+  /** A description of what was observed, or of what the step did. */
+  readonly detail: string
+}
+
+export const isFailedRecovery = ({ group, name, result }: ExperimentCheck): boolean =>
+  group === 'step' && result === 'failed' && /^wait for .*\bhealthy\b/.test(name)
+
+/** Builds the report for an experiment that was rejected before it started. */
+export const rejectedReport = (base: Pick<ExperimentReport, 'file' | 'host' | 'seed'>, reason: string): ExperimentReport => ({
+  result: 'error',
+  ...{ ...base, question: '', answer: '', tookMs: 0, checks: [], probes: [], notes: [], warnings: [] },
+  errors: reason.split('\n')
+})
+
+/** Rounds down, so that 100% is shown only if every call succeeded. */
+const formatPercentage = (fraction: number): string => `${Math.floor(fraction * 10_000 + 1e-6) / 100}%`
+
+/** Returns one check for each of a probe's bounds. Without a probe report, the checks are marked as skipped. */
+export function checkProbeBounds(probe: ProbeWithBounds, line: number, probeReport: ProbeReport | undefined): ExperimentCheck[] {
+  const measures = [
+    { label: 'answers', bounds: probe.answered, value: probeReport?.share, format: formatPercentage },
+    { label: 'has a longest outage of', bounds: probe.longestOutageMs, value: probeReport?.longestOutageMs, format: formatDuration },
+    ...probe.latencyMs.map(({ percentile, bounds }) => ({
+      label: `has a ${percentile} latency of`,
+      bounds,
+      value: probeReport?.latencyMs?.[percentile],
+      format: (ms: number) => `${ms}ms`
+    }))
+  ]
+  return measures
+    .filter(({ bounds }) => isBounded(bounds))
+    .map(({ label, bounds, value, format }) => ({
+      ...{ group: 'probe', name: `${probe.name} ${label} ${formatBounds(bounds, format)}`, line, atMs: 0, tookMs: 0 },
+      result: probeReport === undefined ? 'skipped' : value !== undefined && isWithin(value, bounds) ? 'passed' : 'failed',
+      detail: probeReport === undefined ? '' : value === undefined ? 'no call succeeded' : `it was ${format(value)}`
+    }))
+}
+
+const marks = { passed: 'ok', failed: 'FAILED', skipped: 'skipped', accepted: 'accepted', undecided: 'unsure' } as const
+const headings = {
+  step: 'Steps',
+  always: 'Always',
+  eventually: 'In the end',
+  probe: 'Probes',
+  workload: 'Workload',
+  diagnosis: 'Diagnosis'
+} as const
+const markWidth = 9
+const shownTookMsMin = 200
+
+/** Formats a report as lines of text, without its `errors`. */
+export function reportLines(report: ExperimentReport & Partial<Judgement> & { readonly files?: string }, width: number): string[] {
+  const { result, file, question, answer, host, seed, hash, checks, findings = [], accepted = [] } = report
+  const textWidth = width - markWidth - 2
+  // A line that fits keeps its spaces, which may align columns.
+  const indented = (mark: string, text: string): string[] =>
+    text
+      .split('\n')
+      .flatMap(line => (line.length <= textWidth ? line : wrapText(line, textWidth).split('\n')))
+      .map((line, index) => `  ${(index === 0 ? mark : '').padEnd(markWidth)}${line}`.trimEnd())
+  const sections = Object.entries(headings).flatMap(([group, heading]) => {
+    const checkLines = checks
+      .filter(check => check.group === group)
+      .flatMap(check => indented(marks[check.excuse ?? check.result], checkText(check, file)))
+    const summaryLines = [
+      ...(group === 'probe' ? report.probes.flatMap(probe => formatProbeReport(probe.name, probe)) : []),
+      ...(group === 'workload' && report.workload !== undefined ? workloadLines(report.workload, width - 2) : [])
+    ].map(line => `  ${line}`)
+    return checkLines.length + summaryLines.length === 0 ? [] : ['', heading, ...summaryLines, ...checkLines]
+  })
+  const failed = checks.filter(check => check.result === 'failed' && check.excuse === undefined).length
+  const verdict = { passed: 'passed', failed: `FAILED: ${failed} of ${checks.length} checks`, error: 'no verdict' }[result]
+  const where = host === 'threads' ? `on threads, seed ${seed}` : `in the simulator, seed ${seed}, trace ${hash}`
+  const closing = [
+    ...report.notes,
+    ...(result === 'passed' && accepted.length === 0 && answer !== '' ? [answer] : []),
+    ...report.warnings.map(warningLine)
+  ].flatMap(text => ['', wrapText(text, width)])
+  // The failed checks above say what happened.
+  const references = [
+    ...(findings.length === 0 ? [] : ['Findings']),
+    ...findings.flatMap(({ id }) => unwrappedFieldLines('id', id)),
+    ...unwrappedFieldLines('replay', findings[0]?.replay),
+    ...unwrappedFieldLines('files', report.files),
+    ...acceptedLines(accepted)
+  ]
+  return [
+    wrapText(question || file, width),
+    ...sections,
+    ...closing,
+    ...(references.length === 0 ? [] : ['', ...references]),
+    '',
+    `${verdict} after ${formatDuration(report.tookMs)} ${where}`
+  ]
+}
+
+function checkText({ group, name, line, result, atMs, tookMs, detail }: ExperimentCheck, file: string): string {
+  if (result === 'skipped') return name
+  const isTimed = group === 'always' ? result === 'failed' : tookMs >= shownTookMsMin
+  const time = isTimed ? ` (${group === 'always' ? 'at' : 'took'} ${formatDuration(tookMs)})` : ''
+  const head = `${group === 'step' ? `${(atMs / 1000).toFixed(1)}s: ` : ''}${name}${time}`
+  return [head, detail, result === 'failed' ? `at ${file}:${line}` : ''].filter(text => text !== '').join('\n')
+}

@@ -1,0 +1,328 @@
+// Runs one experiment against one cluster, from applying its manifests to the report. A failed step skips the remaining
+// steps, but a failed `always` condition does not.
+//
+// However the run ends, it first ends the faults and commands that it started.
+
+import type { FaultRecord } from '../../../faults/index.js'
+import { formatDuration } from '../../../runtime/std/index.js'
+import { callsMin } from '../probe/index.js'
+import { ExperimentApiClient } from './api-client.js'
+import { unsimulatedOptionWarnings } from './cluster-field-parser.js'
+import { type ExperimentHost, ExperimentRunError, runConcurrently, sleep, type Task } from './cluster-interface.js'
+import { ConditionObserver } from './condition-observer.js'
+import { hasChecks, hasFaultsWithoutProbes, nothingCheckedMessage } from './detect-experiment-without-checks.js'
+import { DiagnosisRecorder } from './diagnosis-recorder.js'
+import type { ConditionResult } from './expected-condition.js'
+import {
+  type Experiment,
+  type ExperimentElement,
+  ExperimentError,
+  type ExperimentStep,
+  flattenSteps,
+  formatProblemAt,
+  type Manifest,
+  withinMsDefault
+} from './experiment.js'
+import { HealthCheck } from './health-check.js'
+import { type ExperimentContext, prepare } from './preparation.js'
+import { ExperimentProber, probeObject } from './prober.js'
+import { checkProbeBounds, type ExperimentCheck, type ExperimentReport, isFailedRecovery } from './report.js'
+import { claimObjects, deleteObjects } from './reuse-dashboard-cluster.js'
+import { StepExecutor } from './step-executor.js'
+import { WorkloadRunner } from './workload/workload-runner.js'
+
+/** How often a host resumes a run. */
+export const tickMs = 10
+
+const catchUpTimeoutMs = 30_000
+/**
+ * The minimum time between the last action and the final conditions. Right after a fault or a change, an object's stale
+ * status still says that it is healthy, so the conditions would pass too early.
+ */
+const statusLagMs = 2_000
+const recoveryCheck: ExperimentElement = { path: '', name: 'the workloads that were healthy are healthy again' }
+const diagnosisCheck: ExperimentElement = { path: 'diagnose', name: 'the manifests avoid every outage that they can' }
+
+const simulatorCommandMessage = 'no outside program can reach the simulator: remove --sim, or use the steps apply, patch, delete and drain'
+
+/** Throws an ExperimentError if the experiment has a command. */
+export function rejectCommands(experiment: Experiment, reason = simulatorCommandMessage): void {
+  const step = flattenSteps(experiment.steps).find(({ verb }) => verb === 'run')
+  if (step !== undefined) throw new ExperimentError(formatProblemAt(experiment, `${step.path}.run`, reason))
+}
+
+/** Throws an ExperimentError if the experiment has a workload. */
+export function rejectWorkload(experiment: Experiment, reason: string): void {
+  if (experiment.workload !== undefined) throw new ExperimentError(formatProblemAt(experiment, experiment.workload.path, reason))
+}
+
+/** Ends the run without a verdict if the task fails. */
+function* requireSuccess(task: Task<ConditionResult>): Task<boolean> {
+  const { holds, text } = yield* task
+  if (!holds) throw new ExperimentRunError(text)
+  return true
+}
+
+export class ExperimentRun {
+  /** The current activity, for the progress line. */
+  activity = 'preparing'
+  /** This is set once `tick` has returned false. */
+  report: ExperimentReport | undefined
+  readonly #experiment: Experiment
+  readonly #context: ExperimentContext
+  readonly #checks: Map<ExperimentElement, ExperimentCheck>
+  readonly #recorder: DiagnosisRecorder | undefined
+  readonly #task: Task<void>
+  #startedMs: number | undefined
+  #faults: readonly FaultRecord[] | undefined
+  /** The objects to delete at the end, if the experiment runs in a shared cluster. */
+  #claimed: readonly Manifest[] = []
+  readonly #health: HealthCheck
+  readonly #installWarnings: string[] = []
+  #isFinished = false
+  #isInterrupted = false
+
+  constructor(experiment: Experiment, host: ExperimentHost, seed: number) {
+    const client = new ExperimentApiClient(host)
+    const observer = new ConditionObserver(host, client)
+    const probers = experiment.probes.map(probe => new ExperimentProber(host, probe, experiment))
+    const workload = experiment.workload && new WorkloadRunner(host, client, experiment.workload)
+    this.#context = {
+      host,
+      objects: client,
+      observer,
+      executor: new StepExecutor(host, client, observer, workload, probers),
+      probers,
+      workload
+    }
+    this.#recorder = experiment.diagnose ? new DiagnosisRecorder(this.#context) : undefined
+    this.#experiment = experiment
+    this.#health = new HealthCheck(host, client)
+    const { steps, always, eventually, lineOf } = experiment
+    const skipped = (group: ExperimentCheck['group'], all: readonly ExperimentElement[]): [ExperimentElement, ExperimentCheck][] =>
+      all.map(element => [
+        element,
+        { group, name: element.name, line: lineOf(element.path), result: 'skipped', atMs: 0, tookMs: 0, detail: '' }
+      ])
+    this.#checks = new Map([
+      ...skipped('step', flattenSteps(steps)),
+      ...skipped('always', always),
+      ...skipped('eventually', [...eventually, recoveryCheck]),
+      ...skipped('diagnosis', experiment.diagnose ? [diagnosisCheck] : []),
+      ...skipped('workload', experiment.workload ? [experiment.workload] : [])
+    ])
+    this.#task = this.#run(seed)
+  }
+
+  /** The current state of the checks, excluding those for probe bounds. */
+  get checks(): readonly ExperimentCheck[] {
+    return [...this.#checks.values()]
+  }
+
+  /** The time of the first step on the host's clock. */
+  get startedMs(): number | undefined {
+    return this.#startedMs
+  }
+
+  /** Advances the run until it has to wait. Returns false once the run has finished. */
+  tick(): boolean {
+    return this.#task.next().done !== true
+  }
+
+  /** Makes the run heal its faults and end without a verdict. The host must keep calling `tick` until then. */
+  interrupt(): void {
+    this.#isInterrupted = true
+  }
+
+  #elapsedMs(): number {
+    return this.#startedMs === undefined ? 0 : Math.round(this.#context.host.nowMs() - this.#startedMs)
+  }
+
+  *#run(seed: number): Task<void> {
+    const errors = [...(yield* this.#collectErrors(this.#execute())), ...(yield* this.#collectErrors(this.#cleanUp(), false))]
+    const { file, question, answer, sharedClusterNote } = this.#experiment
+    const { host, executor, probers } = this.#context
+    const notes = [
+      ...this.#unfiredRuleNotes(),
+      ...(sharedClusterNote === undefined || this.#startedMs === undefined ? [] : [sharedClusterNote])
+    ]
+    const probes = this.#startedMs === undefined ? [] : probers.map(({ probe, stats }) => ({ name: probe.name, ...stats.report() }))
+    const bounds = probers.flatMap(({ probe }, index) =>
+      checkProbeBounds(probe, this.#experiment.lineOf(probe.path), errors.length > 0 ? undefined : probes[index])
+    )
+    const steps = flattenSteps(this.#experiment.steps)
+    const warnings = [
+      ...(host.name === 'simulator' ? unsimulatedOptionWarnings(this.#experiment) : []),
+      ...this.#installWarnings,
+      ...executor.warnings,
+      ...(this.#startedMs === undefined ? [] : probers.flatMap(prober => prober.warnings(steps)))
+    ]
+    const { workload, timeline } = this.#checkWorkload()
+    const checks = [...this.checks, ...bounds]
+    warnings.push(...(workload?.warnings.map(warning => `workload: ${warning}`) ?? []))
+    // A check that failed is a verdict, even if the workload has none.
+    if (workload?.result === 'unknown')
+      (checks.some(check => check.result === 'failed') ? warnings : errors).push(
+        formatProblemAt(this.#experiment, 'workload', workload.summary)
+      )
+    const isPass = errors.length === 0 && checks.every(check => check.result !== 'failed')
+    if (isPass && bounds.length === 0 && this.#health.count === 0 && !hasChecks(this.#experiment))
+      (hasFaultsWithoutProbes(this.#experiment) ? errors : notes).push(nothingCheckedMessage)
+    for (const [index, { probe }] of probers.entries())
+      if (isPass && (probes[index]?.calls ?? 0) < callsMin && checkProbeBounds(probe, 0, undefined).length > 0)
+        errors.push(
+          formatProblemAt(this.#experiment, probe.path, 'the run ended before its second call: lower `every`, or add a `wait` step')
+        )
+    const result = errors.length > 0 ? 'error' : checks.some(check => check.result === 'failed') ? 'failed' : 'passed'
+    this.report = {
+      result,
+      file,
+      question,
+      answer,
+      host: host.name,
+      seed,
+      tookMs: this.#elapsedMs(),
+      checks,
+      probes,
+      ...(workload && { workload }),
+      ...(this.#recorder?.diagnosis && { diagnosis: this.#recorder.diagnosis }),
+      ...(timeline && this.#experiment.recordsTimeline === true && { timeline }),
+      notes,
+      warnings,
+      errors
+    }
+  }
+
+  /** Records the workload's check. The timeline is built here too, because it marks the operations that fail that check. */
+  #checkWorkload(): Pick<ExperimentReport, 'workload' | 'timeline'> {
+    if (this.#startedMs === undefined) return {}
+    const { executor, probers, workload: runner } = this.#context
+    const faults = executor.periods(this.#startedMs)
+    const { report, series = [], history: operations = [] } = runner?.check(this.#startedMs, faults) ?? {}
+    const timeline = { faults, operations, series: [...series, ...probers.map(({ samples }) => samples.series)] }
+    const element = this.#experiment.workload
+    if (element === undefined || report === undefined) return { timeline }
+    if (report.result !== 'unknown')
+      this.#checks.set(element, {
+        ...(this.#checks.get(element) as ExperimentCheck),
+        result: report.result,
+        atMs: this.#elapsedMs(),
+        detail: report.summary
+      })
+    return { workload: report, timeline }
+  }
+
+  *#collectErrors(task: Task<unknown>, isInterruptible = true): Task<string[]> {
+    try {
+      for (; task.next().done !== true; yield) if (isInterruptible && this.#isInterrupted) return ['interrupted before the verdict']
+      return []
+    } catch (error) {
+      if (!(error instanceof ExperimentRunError)) return [error instanceof Error ? error.message : String(error)]
+      return [error.path ? formatProblemAt(this.#experiment, error.path, error.message) : error.message]
+    } finally {
+      task.return(undefined)
+    }
+  }
+
+  *#execute(): Task<void> {
+    const { host, observer, executor, probers } = this.#context
+    if (this.#experiment.sharedClusterNote !== undefined) this.#claimed = yield* claimObjects(this.#experiment, this.#context.objects)
+    yield* prepare(this.#experiment, this.#context, this.#installWarnings)
+    yield* this.#health.recordHealthy()
+    const isFinished = (): boolean => this.#isFinished
+    const assertions: Task<boolean>[] = []
+    for (const assertion of this.#experiment.always)
+      assertions.push(this.#recordCheck(assertion, this.#withCatchUpTimeout(yield* observer.always(assertion.condition, isFinished))))
+    const recording = this.#recorder && (yield* this.#recorder.follow(() => this.#elapsedMs(), isFinished))
+    if (recording !== undefined) assertions.push(requireSuccess(this.#withCatchUpTimeout(recording)))
+    this.#startedMs = host.nowMs()
+    const runState = { startedMs: this.#startedMs, disruptions: executor.disruptions, isFinished }
+    yield* runConcurrently([
+      ...assertions,
+      ...probers.flatMap(prober => [prober.run(runState), prober.trackFaultEnds(runState)]),
+      ...(this.#context.workload ? [this.#context.workload.run(isFinished)] : []),
+      this.#runStepsAndFinalChecks()
+    ])
+    if (this.#recorder !== undefined) yield* this.#recordCheck(diagnosisCheck, this.#recorder.check(this.#startedMs))
+  }
+
+  *#runStepsAndFinalChecks(): Task<boolean> {
+    const { host, observer, executor } = this.#context
+    const isComplete = yield* this.#runSequentially(this.#experiment.steps)
+    yield* this.#recorder?.recordEnd(this.#elapsedMs(), this.checks.some(isFailedRecovery)) ?? []
+    this.activity = 'healing'
+    this.#faults = yield* executor.heal()
+    this.activity = 'healed; waiting for the final conditions'
+    while (isComplete && host.nowMs() < executor.lastActionMs + statusLagMs) yield
+    const assertions = this.#experiment.eventually.map(assertion =>
+      this.#recordCheck(
+        assertion,
+        observer.pollUntil(() => observer.check(assertion.condition), true, assertion.withinMs)
+      )
+    )
+    const withinMs = Math.max(
+      withinMsDefault,
+      this.#experiment.readyWithinMs,
+      ...this.#experiment.eventually.map(assertion => assertion.withinMs)
+    )
+    const recovered = this.#health.awaitRecovery(withinMs)
+    if (isComplete) yield* runConcurrently([...assertions, this.#recordCheck(recoveryCheck, recovered)])
+    this.#isFinished = true
+    if (this.#context.workload !== undefined) this.activity = 'reading the data back'
+    return true
+  }
+
+  *#runSequentially(steps: readonly ExperimentStep[]): Task<boolean> {
+    for (const step of steps) if (!(yield* this.#runStep(step))) return false
+    return true
+  }
+
+  *#runStep(step: ExperimentStep): Task<boolean> {
+    if ('steps' in step)
+      return yield* step.verb === 'steps'
+        ? this.#runSequentially(step.steps)
+        : runConcurrently(step.steps.map(child => this.#runStep(child)))
+    this.activity = step.name
+    yield* this.#recordCheck(step, this.#context.executor.execute(step))
+    return this.#checks.get(step)?.result === 'passed' || (step.verb === 'drain' && step.continues === true)
+  }
+
+  /** Runs a check and records its result. It returns true even on failure, so that concurrent tasks continue. */
+  *#recordCheck(element: ExperimentElement, task: Task<ConditionResult>): Task<boolean> {
+    const atMs = this.#elapsedMs()
+    const { holds, text: detail } = yield* task
+    const result = holds ? 'passed' : 'failed'
+    this.#checks.set(element, { ...(this.#checks.get(element) as ExperimentCheck), result, atMs, tookMs: this.#elapsedMs() - atMs, detail })
+    return true
+  }
+
+  /**
+   * Limits how long an `always` check may continue after the run. It needs the API to deliver the last changes, and the
+   * API may never recover.
+   */
+  *#withCatchUpTimeout(task: Task<ConditionResult>): Task<ConditionResult> {
+    const timeout = sleep(this.#context.host, catchUpTimeoutMs)
+    for (; ; yield) {
+      const next = task.next()
+      if (next.done === true) return next.value
+      if (this.#isFinished && timeout.next().done === true)
+        return { holds: false, text: `the API did not deliver the last changes within ${formatDuration(catchUpTimeoutMs)}` }
+    }
+  }
+
+  *#cleanUp(): Task<void> {
+    this.activity = 'healing'
+    this.#faults ??= yield* this.#context.executor.heal()
+    if (this.#startedMs !== undefined && this.#experiment.probes.some(({ call }) => call === 'api/write'))
+      yield* this.#context.objects.delete(probeObject)
+    yield* deleteObjects([...this.#claimed, ...(this.#context.workload?.context.pods.created ?? [])], this.#context)
+  }
+
+  #unfiredRuleNotes(): string[] {
+    const unfired = new Set(this.#faults?.filter(({ hits }) => hits === 0).map(({ id }) => id))
+    const injections = this.#context.executor.injections.filter(({ response }) => unfired.has(response.value?.id ?? ''))
+    return injections.map(({ step }) =>
+      formatProblemAt(this.#experiment, step.path, 'this rule never fired, so it tested nothing: check its filters')
+    )
+  }
+}

@@ -1,0 +1,296 @@
+// Performs the single steps of an experiment, and remembers what must be undone.
+
+import { type Fault, type FaultRecord, faultKindOf, formatFault, type Injected } from '../../../faults/index.js'
+import type { ApiResult } from '../../../kubernetes/client/index.js'
+import { assert, formatDuration, unreachable } from '../../../runtime/std/index.js'
+import { describeRejection } from '../../manifests/index.js'
+import { isOfWorkloads } from '../diagnosis/index.js'
+import { describeApiError, type ExperimentApiClient, selectAll } from './api-client.js'
+import { awaitResult, type ExperimentHost, ExperimentRunError, type PendingResult, sleep, type Task } from './cluster-interface.js'
+import type { ConditionObserver } from './condition-observer.js'
+import type { ConditionResult } from './expected-condition.js'
+import type { ActionStep, Manifest } from './experiment.js'
+import type { ExperimentProber } from './prober.js'
+import { resolveSelection } from './selected-pods.js'
+import type { FaultPeriod } from './timeline.js'
+import { askWhy } from './why-step.js'
+import { resolveTargetCommand } from './workload/target-command.js'
+import type { WorkloadRunner } from './workload/workload-runner.js'
+
+interface Injection {
+  readonly description: string
+  readonly step: Extract<ActionStep, { verb: 'fault' }>
+  readonly atMs: number // The injection time on the host's clock.
+  readonly response: PendingResult<Injected>
+}
+
+/** A step that may cause an outage. Only a fault has a response from the host. */
+export type Disruption = Injection | { readonly step: ActionStep; readonly atMs: number; readonly response?: never; isFinished: boolean }
+
+export interface StepPeriod extends FaultPeriod {
+  readonly step: ActionStep
+  /** What a fault hit. */
+  readonly targets: readonly string[]
+  readonly hasFailed?: boolean
+}
+
+/** A drain that takes long retries as rarely as kubectl does. */
+const evictEveryMs = { first: 500, step: 100, max: 5_000 }
+const failoverWrites = 5
+/** Writes from before a fault may be reported for this long. */
+const faultStartMs = 1_000
+const uncordonTimeoutMs = 30_000
+const passed = (text = ''): ConditionResult => ({ holds: true, text })
+const toConditionResult = (response: ApiResult<unknown>): ConditionResult =>
+  response.ok ? passed() : { holds: false, text: describeApiError(response.error) }
+
+const isPowerLoss = (fault: Fault): boolean => fault.action === 'kill' && fault.power === true
+
+/** Returns the nodes or pods that the clients on other nodes can no longer use, if the fault takes any away. */
+function lostSideOf({ action, targets: [first = '', second] }: Fault, hit: readonly string[]): readonly string[] | undefined {
+  if (!['partition', 'cut', 'kill', 'pause', 'shutdown', 'terminate'].includes(action)) return undefined
+  const lost =
+    second === undefined
+      ? hit.filter(name => /^pod\/|^(?!control-)[^/]+$/.test(name))
+      : first.split(',').filter(name => /^[\w-]+$/.test(name))
+  return lost.length === 0 ? undefined : lost
+}
+
+function describeInjection(fault: Fault, targets: readonly string[]): string {
+  if (isPowerLoss(fault)) return `the power loss of ${targets[0]}`
+  if (['partition', 'kill', 'pause', 'crash', 'shutdown'].includes(fault.action)) return `the ${fault.action} of ${targets.join(' from ')}`
+  return `\`${formatFault(fault)}\``
+}
+
+export class StepExecutor {
+  readonly disruptions: Disruption[] = []
+  /** When the latest step that can change the cluster ended. */
+  lastActionMs = Number.NEGATIVE_INFINITY
+  readonly #host: ExperimentHost
+  readonly #client: ExperimentApiClient
+  readonly #observer: ConditionObserver
+  readonly #workload: WorkloadRunner | undefined
+  readonly #probers: readonly ExperimentProber[]
+  /** The finished steps that changed the cluster without a fault, on the host's clock. */
+  readonly #changes: StepPeriod[] = []
+  readonly #clockAdvances: { readonly atMs: number; readonly byMs: number }[] = []
+  readonly #cordoned = new Set<string>()
+  #endedFaults: readonly FaultRecord[] = []
+
+  constructor(
+    host: ExperimentHost,
+    client: ExperimentApiClient,
+    observer: ConditionObserver,
+    workload?: WorkloadRunner,
+    probers: readonly ExperimentProber[] = []
+  ) {
+    this.#probers = probers
+    this.#workload = workload
+    this.#host = host
+    this.#client = client
+    this.#observer = observer
+  }
+
+  get injections(): readonly Injection[] {
+    return this.disruptions.filter(disruption => disruption.response !== undefined)
+  }
+
+  /** The distinct warnings of the injected faults. After `heal`, this includes those that were added while a fault was active. */
+  get warnings(): readonly string[] {
+    const all = this.injections.flatMap(
+      ({ step, response }) => response.value?.warnings?.map(text => `${step.fault.action}: ${text}`) ?? []
+    )
+    const addedLater = this.#endedFaults.flatMap(({ fault, warnings = [] }) => warnings.map(text => `${fault.action}: ${text}`))
+    return [...new Set([...all, ...addedLater])]
+  }
+
+  /** Returns the faults and other disruptive steps in order, with times from `startedMs`. Call it after `heal`. */
+  periods(startedMs: number): StepPeriod[] {
+    const ended = [...this.#endedFaults]
+    // The file can reuse an ID, so each record is matched once, starting with the newest.
+    const faults = this.injections.toReversed().flatMap(({ step, description, atMs, response }) => {
+      if (response.value === undefined || faultKindOf(step.fault).endsFaults === true) return []
+      const index = ended.findLastIndex(({ id }) => id === response.value?.id)
+      const [record] = index < 0 ? [] : ended.splice(index, 1)
+      const lastedMs = record?.endedMs === undefined ? (step.fault.forMs ?? 0) : record.endedMs - record.sinceMs
+      const isIsolation = ['partition', 'cut'].includes(step.fault.action) && step.fault.targets.length === 1
+      const { targets } = response.value
+      const traits = {
+        isPowerLoss: isPowerLoss(step.fault),
+        lost: lostSideOf(step.fault, targets),
+        ...(isIsolation && { isolated: targets })
+      }
+      return [{ step, targets, description, atMs, untilMs: atMs + lastedMs, ...traits }]
+    })
+    return [...faults, ...this.#changes.map(change => ({ ...change, isOtherStep: true }))]
+      .map(period => ({ ...period, atMs: period.atMs - startedMs, untilMs: period.untilMs - startedMs }))
+      .sort((a, b) => a.atMs - b.atMs)
+  }
+
+  clockAdvanceSince(sinceMs: number): number {
+    return this.#clockAdvances.reduce((sum, { atMs, byMs }) => (atMs > sinceMs ? sum + byMs : sum), 0)
+  }
+
+  *execute(step: ActionStep): Task<ConditionResult> {
+    const disruption = { step, atMs: this.#host.nowMs(), isFinished: false }
+    if (step.verb === 'drain' || step.verb === 'delete') this.disruptions.push(disruption)
+    const result = yield* this.#execute(step)
+    disruption.isFinished = true
+    if (['sleep', 'wait', 'awaitWrites', 'awaitCalls', 'awaitFailover', 'expect', 'why'].includes(step.verb)) return result
+    this.lastActionMs = this.#host.nowMs()
+    if (step.verb !== 'fault' && step.verb !== 'clock')
+      this.#changes.push({
+        step,
+        targets: [],
+        description: `the step "${step.name}"`,
+        atMs: disruption.atMs,
+        untilMs: this.lastActionMs,
+        hasFailed: !result.holds
+      })
+    return result
+  }
+
+  *#execute(step: ActionStep): Task<ConditionResult> {
+    const [host, observer] = [this.#host, this.#observer]
+    switch (step.verb) {
+      case 'fault':
+        return yield* this.#inject(step)
+      case 'awaitWrites':
+        return yield* this.#requireWorkload().awaitWrites(step.count, step.withinMs)
+      case 'awaitCalls':
+        return yield* this.#awaitCalls(step.count, step.withinMs)
+      case 'awaitFailover':
+        return yield* this.#awaitFailover(step.withinMs)
+      case 'sleep':
+        yield* sleep(host, step.forMs)
+        return passed()
+      case 'wait':
+        return yield* observer.pollUntil(() => observer.check(step.condition), true, step.withinMs)
+      case 'expect':
+        return yield* observer.pollUntil(() => observer.check(step.condition), false, step.forMs)
+      case 'clock':
+        yield* awaitResult(host.advanceClock(step.byMs), step.path)
+        this.#clockAdvances.push({ atMs: host.nowMs(), byMs: step.byMs })
+        return passed()
+      case 'apply':
+        return yield* this.#apply(step.manifests)
+      case 'patch':
+        return toConditionResult(yield* this.#client.patch(step.object, step.patch))
+      case 'delete':
+        return toConditionResult(yield* this.#client.delete(step.object))
+      case 'drain':
+        return yield* this.#drain(step)
+      case 'why':
+        return yield* askWhy(host, this.#client, step)
+      case 'run':
+        return yield* this.#runCommand(step)
+      default:
+        return unreachable(step)
+    }
+  }
+
+  #requireWorkload(): WorkloadRunner {
+    assert(this.#workload !== undefined, 'the parser accepts this step only with a workload')
+    return this.#workload
+  }
+
+  *#inject(step: Injection['step']): Task<ConditionResult> {
+    const [targets, descriptions] = [[...step.fault.targets], [...step.fault.targets]]
+    for (const command of step.targetCommands) {
+      const { target, description } = yield* command.selection === undefined
+        ? resolveTargetCommand(this.#requireWorkload().context, this.#client, command)
+        : resolveSelection(this.#host, this.#client, command.selection, command.hits)
+      targets[command.index] = target
+      descriptions[command.index] = description
+    }
+    const fault = { ...step.fault, targets }
+    const name = step.name === formatFault(step.fault) ? formatFault(fault) : step.name
+    const [atMs, response] = [this.#host.nowMs(), this.#host.inject(fault)]
+    this.disruptions.push({ step: { ...step, fault, name }, description: describeInjection(fault, descriptions), atMs, response })
+    const { done } = yield* awaitResult(response, `${step.path}.fault`)
+    return passed(
+      [
+        ...step.targetCommands.map(({ index, selection }) => `the ${selection ? 'selector' : 'command'} chose ${descriptions[index]}`),
+        done
+      ].join('\n')
+    )
+  }
+
+  /** Clients on the lost side do not count, because the old primary may still acknowledge their writes. */
+  *#awaitFailover(withinMs: number): Task<ConditionResult> {
+    const latest = this.injections.map(({ step, response }) => lostSideOf(step.fault, response.value?.targets ?? [])).findLast(Boolean)
+    const [workload, deadlineMs] = [this.#requireWorkload(), this.#host.nowMs() + withinMs]
+    yield* sleep(this.#host, Math.min(withinMs, faultStartMs))
+    const { holds } = yield* workload.awaitWrites(failoverWrites, deadlineMs - this.#host.nowMs(), latest)
+    return passed(holds ? '' : `no failover happened within ${formatDuration(withinMs)}`)
+  }
+
+  *#awaitCalls(count: number, withinMs: number): Task<ConditionResult> {
+    for (const prober of this.#probers) prober.successesInARow = 0
+    for (const deadlineMs = this.#host.nowMs() + withinMs; ; yield) {
+      const failing = this.#probers.find(({ successesInARow }) => successesInARow < count)
+      if (failing === undefined) return passed()
+      if (this.#host.nowMs() >= deadlineMs)
+        return { holds: false, text: `${failing.probe.name} did not recover within ${formatDuration(withinMs)}` }
+    }
+  }
+
+  *#apply(manifests: readonly Manifest[]): Task<ConditionResult> {
+    for (const manifest of manifests) {
+      const { holds, text } = toConditionResult(yield* this.#client.apply(manifest.object, manifest.path))
+      if (!holds) return { holds, text: describeRejection(manifest, text) }
+    }
+    return passed()
+  }
+
+  *#drain({ node, withinMs, workloads }: Extract<ActionStep, { verb: 'drain' }>): Task<ConditionResult> {
+    const deadlineMs = this.#host.nowMs() + withinMs
+    const before = yield* this.#client.list({ ...selectAll('nodes'), name: node })
+    if (!before.ok) return toConditionResult(before)
+    if (before.value.items.some(({ spec }) => spec?.unschedulable !== true)) this.#cordoned.add(node)
+    const cordoned = yield* this.#client.cordon(node, true)
+    if (!cordoned.ok) return toConditionResult(cordoned)
+    for (let tries = 0; ; yield* sleep(this.#host, Math.min(evictEveryMs.first + evictEveryMs.step * tries++, evictEveryMs.max))) {
+      const reason = yield* this.#client.evictFrom(node, pod => isOfWorkloads(pod, workloads))
+      if (reason === undefined || this.#host.nowMs() >= deadlineMs) return { holds: reason === undefined, text: reason ?? '' }
+    }
+  }
+
+  *#runCommand({ command: text, exitCode, withinMs, path }: Extract<ActionStep, { verb: 'run' }>): Task<ConditionResult> {
+    const command = this.#host.run?.(text)
+    if (command === undefined) throw new ExperimentRunError('no program can reach this cluster', path)
+    try {
+      for (const deadlineMs = this.#host.nowMs() + withinMs; !command.exitCode.done; yield)
+        if (this.#host.nowMs() >= deadlineMs)
+          return { holds: false, text: `it did not exit within ${formatDuration(withinMs)}\n${command.output()}`.trimEnd() }
+      const code = yield* awaitResult(command.exitCode, path)
+      return { holds: code === exitCode, text: `${code === exitCode ? '' : `it exited with ${code}\n`}${command.output()}`.trimEnd() }
+    } finally {
+      command.stop()
+    }
+  }
+
+  /**
+   * Heals only the faults that this experiment injected, and uncordons the nodes that it cordoned. Returns the records
+   * of those faults.
+   */
+  *heal(): Task<readonly FaultRecord[]> {
+    for (const { response } of this.injections) while (!response.done) yield
+    const isOwn = ({ id }: FaultRecord): boolean => this.injections.some(({ response }) => response.value?.id === id)
+    const { faults } = yield* awaitResult(this.#host.faults())
+    const healings = faults.filter(isOwn).map(({ id }) => this.#host.inject({ action: 'heal', targets: [id] }))
+    for (const healing of healings) yield* awaitResult(healing)
+    for (const node of this.#cordoned) {
+      const { holds, text } = yield* this.#observer.pollUntil(() => this.#uncordon(node), true, uncordonTimeoutMs)
+      if (!holds) throw new ExperimentRunError(`${node} is still cordoned: ${text}`)
+    }
+    this.#cordoned.clear()
+    this.#endedFaults = (yield* awaitResult(this.#host.faults())).ended.filter(isOwn)
+    return this.#endedFaults
+  }
+
+  *#uncordon(node: string): Task<ConditionResult> {
+    const response = yield* this.#client.cordon(node, false)
+    return !response.ok && response.error.code === 404 ? passed() : toConditionResult(response)
+  }
+}

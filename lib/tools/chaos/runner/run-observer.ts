@@ -1,0 +1,128 @@
+// Watches a cluster on threads during any kind of chaos run: whether the run was disturbed, and what is needed to debug it.
+
+import { get, type IncomingMessage } from 'node:http'
+import path from 'node:path'
+import { text as readText } from 'node:stream/consumers'
+import type { ClusterStatus } from '../../../kubernetes/health/index.js'
+import type { Event, Pod } from '../../../kubernetes/kinds/index.js'
+import { SecretFilter } from '../../findings/index.js'
+import type { Manifest } from '../../manifests/index.js'
+import {
+  type Experiment,
+  type ExperimentReport,
+  experimentName,
+  type JudgedReport,
+  type JudgeOptions,
+  judgeExperiment,
+  manifestsOf
+} from '../experiment/index.js'
+import { hasSkippedCalls } from '../probe/index.js'
+import { ApiConnection } from './api-connection.js'
+import { readAdminCredentials, toolHeaders } from './credentials.js'
+import { DebugFiles, writeWorkloadHistory } from './debug-files.js'
+import { watchForDisturbance } from './disturbance.js'
+import { type LiveExperimentOptions, runOnThreads } from './host.js'
+import { LogCollector } from './log-collector.js'
+import type { ScenarioTask } from './scenario-host.js'
+import { fetchClusterStatus, type TargetCluster } from './target-cluster.js'
+
+export interface RunObserver {
+  /** Call this when the run has ended. */
+  findDisturbance(withinLastMs?: number): Promise<string | undefined>
+  /** Writes the debug files. It never rejects, and resolves to warnings about what is missing. */
+  save(folder: string, manifests?: readonly Manifest[], report?: ExperimentReport): Promise<string[]>
+  /** Does the same for only the workload's history. */
+  saveHistory(file: string, report: ExperimentReport): Promise<string[]>
+}
+
+const timeoutMs = 30_000
+/** A workload that is still stuck after this long without a disturbance is stuck for reasons of its own. */
+const calmMsMin = 30_000
+
+export async function observeRun<R>(target: TargetCluster, work: (observer: RunObserver) => Promise<R>): Promise<R> {
+  const status = await fetchClusterStatus(target)
+  const logs = new LogCollector(status.dataDir)
+  const findDisturbance = await watchForDisturbance(target)
+  const save: RunObserver['save'] = async (folder, manifests = [], report = undefined) => {
+    const warnings: string[] = []
+    try {
+      const [secrets, events, pods] = (await listAll(status, ['secrets', 'events', 'pods'])) as [object[], Event[], Pod[]]
+      const files = new DebugFiles(folder, filterOf(secrets, manifests))
+      const named = [...events.map(({ involvedObject }) => involvedObject), ...pods.map(({ metadata }) => metadata)]
+      await files.writeLogs(logs.read(), new Map(named.map(({ uid, namespace, name }) => [uid, `${namespace}_${name}`])))
+      if (logs.dropped > 0) warnings.push(`the ${logs.dropped} oldest logs were left out`)
+      files.writeEvents(events)
+      if (report !== undefined) files.writeHistory(report)
+      await fetchTrace(target).then(
+        lines => files.writeTrace(lines),
+        (error: Error) => warnings.push(`there is no trace: ${error.message}`)
+      )
+      warnings.push(...files.warnings)
+    } catch (error) {
+      warnings.push(`they could not be written: ${(error as Error).message}`)
+    }
+    return warnings.map(warning => `debug files: ${warning}`)
+  }
+  const saveHistory: RunObserver['saveHistory'] = (file, report) =>
+    listAll(status, ['secrets'])
+      .then(([secrets]) => writeWorkloadHistory(file, report, filterOf(secrets as object[])))
+      .catch((error: Error) => [`${file} could not be written: ${error.message}`])
+  try {
+    return await work({ findDisturbance, save, saveHistory })
+  } finally {
+    await logs.close()
+  }
+}
+
+const filterOf = (secrets: readonly object[], manifests: readonly Manifest[] = []): SecretFilter =>
+  new SecretFilter([...manifests.map(({ object }) => object), ...secrets.map(secret => ({ ...secret, kind: 'Secret' }))])
+
+async function listAll(status: ClusterStatus, plurals: readonly string[]): Promise<unknown[]> {
+  const connection = new ApiConnection(readAdminCredentials(status), 'HTTP/2')
+  const list = async (plural: string): Promise<unknown> => {
+    // Version 0 is served from the watch cache, which needs no quorum.
+    const response = await connection.request(
+      { method: 'GET', path: `/api/v1/${plural}?resourceVersion=0`, headers: toolHeaders },
+      timeoutMs
+    )
+    if (!response.ok) throw new Error(`the API did not list the ${plural} (${response.error.message})`)
+    return (response.value as { readonly items: unknown }).items
+  }
+  return Promise.all(plurals.map(list)).finally(() => connection.close())
+}
+
+/** The threads keep their latest messages, so the dashboard's server need not run before this. */
+async function fetchTrace(target: TargetCluster): Promise<string[]> {
+  const { page } = (await target.call({ method: 'page', params: {} })) as { readonly page: string }
+  const options = { agent: false, signal: AbortSignal.timeout(timeoutMs) }
+  const response = await new Promise<IncomingMessage>((resolve, reject) =>
+    get(new URL('trace?for=0', page), options, resolve).on('error', reject)
+  )
+  const text = await readText(response)
+  if (response.statusCode !== 200) throw new Error(text.trim())
+  return text.split('\n')
+}
+
+/** Runs an experiment and judges it. Unless it passes or is interrupted, its debug files go to `folder`. */
+export const runAndJudge = (
+  experiment: Experiment,
+  target: TargetCluster,
+  options: LiveExperimentOptions & JudgeOptions & Pick<ScenarioTask, 'folder' | 'history'>
+): Promise<JudgedReport> =>
+  observeRun(target, async ({ findDisturbance, save, saveHistory }) => {
+    const plain = await runOnThreads({ ...experiment, recordsTimeline: true }, options)
+    const disturbance =
+      (await findDisturbance(plain.result === 'error' ? undefined : plain.tookMs)) ??
+      (plain.probes.some(hasSkippedCalls) ? 'this machine was too busy (kabuki skipped some calls)' : undefined)
+    const isCalmAtEnd = (await findDisturbance(calmMsMin)) === undefined
+    const report = judgeExperiment(plain, { ...options, isCalmAtEnd, disturbance: options.signal.aborted ? undefined : disturbance })
+    const folder = report.result === 'passed' || options.signal.aborted ? undefined : options.folder
+    const warnings = [
+      ...report.warnings,
+      ...(folder === undefined ? [] : await save(folder, manifestsOf(experiment), report)),
+      ...(options.history === undefined ? [] : await saveHistory(path.join(options.history, `${experimentName(report.file)}.json`), report))
+    ]
+    // The reports of all scenarios stay in memory until the end.
+    const timeline = report.timeline && { timeline: { ...report.timeline, operations: [] } }
+    return { ...report, ...timeline, ...(folder !== undefined && { files: folder }), warnings }
+  })

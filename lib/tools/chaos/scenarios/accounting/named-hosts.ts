@@ -1,0 +1,78 @@
+// Finds the hosts that a container's variables, arguments and probes name. A bare word counts only where a host is expected.
+
+import type { Container } from '../../../../kubernetes/kinds/index.js'
+
+export interface NamedHost {
+  readonly host: string
+  readonly port: number | undefined
+  /** Where it stands, such as `the variable DB_HOST`. */
+  readonly source: string
+}
+
+type Address = Omit<NamedHost, 'source'>
+
+/** `redis:7` is an image. */
+const portMin = 21
+const schemePorts = new Map([
+  ['http', 80],
+  ['ws', 80],
+  ['https', 443],
+  ['wss', 443]
+])
+
+const hostName = '[a-zA-Z](?:[a-zA-Z0-9.-]{0,251}[a-zA-Z0-9.])?'
+const wordStart = '(?<![\\w./@:$}){%+-])'
+const wordEnd = '(?![\\w.$@{(%*-])'
+const wholeAddress = RegExp(`^(${hostName})(?::(\\d{1,5}))?$`)
+const url = /(?<![\w+.-])([a-z][a-z0-9+.-]{0,30}):\/\/(?:[^\s/@]{0,500}@)?([^\s/?#"'`;|&\\]{1,2000})/gi
+const hostAndPort = RegExp(`${wordStart}(${hostName}):(\\d{1,5})${wordEnd}(?!:)`, 'g')
+const qualifiedName = RegExp(`${wordStart}(${hostName}\\.svc(?:\\.[a-z][a-z0-9.-]{0,250})?)${wordEnd}(?!:\\d)`, 'gi')
+const netcat = RegExp(`\\b(?:nc|ncat|telnet)(?: +-[a-zA-Z0-9]+(?: +\\d+)?){0,8} +(${hostName}) +(\\d{1,5})\\b`, 'g')
+const lookup = RegExp(`\\b(?:nslookup|getent hosts) +(${hostName})${wordEnd}`, 'g')
+const hostFlag = RegExp(`(?:^|\\s)(?:-h|--?[\\w.-]{0,60}host(?:name)?)[ =](${hostName})${wordEnd}(?!:[\\d/])`, 'g')
+
+const isHostVariable = (name: string): boolean => /(HOSTS?|HOSTNAME|ADDR|ADDRESS|SERVERS?|ENDPOINT|URL|URI)$/i.test(name)
+/** These hold a name that the program is known by, a pattern or an image, and nothing that it calls. */
+const isNotCalled = (name: string): boolean => /IMAGE|NO_PROXY|ALLOWED|TRUSTED|ORIGINS?$|ADVERTISE|(^|_)(TAG|USER|GROUP)$/i.test(name)
+
+function parseAddress(text: string, defaultPort?: number): Address[] {
+  const [, host, digits] = wholeAddress.exec(text.trim()) ?? []
+  return host === undefined ? [] : [{ host, port: digits === undefined ? defaultPort : Number(digits) }]
+}
+
+/** `configuredPort` replaces the default port of a URL's scheme. */
+function addressesIn(text: string, configuredPort?: number): Address[] {
+  const inUrls = [...text.matchAll(url)].flatMap(([, scheme = '', hosts = '']) =>
+    hosts.split(',').flatMap(each => parseAddress(each, configuredPort ?? schemePorts.get(scheme.toLowerCase())))
+  )
+  const rest = text.replace(url, ' ')
+  const inText = [hostAndPort, netcat, qualifiedName, lookup, hostFlag]
+    .flatMap(pattern => [...rest.matchAll(pattern)])
+    .map(([, host = '', digits]) => ({ host, port: digits === undefined ? configuredPort : Number(digits) }))
+    .filter(({ port = portMin }) => port >= portMin)
+  return [...inUrls, ...inText].filter(({ port }) => port === undefined || (port > 0 && port <= 65_535))
+}
+
+function addressesInVariable(name: string, value: string, env: ReadonlyMap<string, string>): Address[] {
+  if (isNotCalled(name)) return []
+  if (!isHostVariable(name)) return addressesIn(value)
+  const portText = env.get(
+    name.replace(/[a-z]+$/i, word => word.replace(/(HOSTS?|HOSTNAME|ADDR|ADDRESS|SERVERS?|ENDPOINT|URL|URI)$/i, 'PORT'))
+  )
+  const port = /^\d{1,5}$/.test(portText ?? '') ? Number(portText) : undefined
+  const listed = value.split(',').map(each => parseAddress(each, port))
+  return listed.every(each => each.length > 0) ? listed.flat() : addressesIn(value, port)
+}
+
+/** `env` has the container's variables with their final values, and `expand` replaces them in an argument. */
+export function findNamedHosts(container: Container, env: ReadonlyMap<string, string>, expand: (text: string) => string): NamedHost[] {
+  const from = (source: string, addresses: readonly Address[]): NamedHost[] =>
+    addresses.map(({ host, port }) => ({ host: host.toLowerCase(), port, source }))
+  const words = [...(container.command ?? []), ...(container.args ?? [])].filter(word => !/^--?[\w.-]*(image|advertise)/i.test(word))
+  const probes = [container.startupProbe, container.readinessProbe, container.livenessProbe]
+  return [
+    ...[...env].flatMap(([name, value]) => from(`the variable ${name}`, addressesInVariable(name, value, env))),
+    ...from(`the command of ${container.name}`, addressesIn(expand(words.join(' ')))),
+    ...probes.flatMap(probe => from(`a probe of ${container.name}`, addressesIn(probe?.exec?.command?.join(' ') ?? '')))
+  ]
+}

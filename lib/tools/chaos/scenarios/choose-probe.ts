@@ -1,0 +1,76 @@
+// Finds out by trial how a Service can be probed. An HTTP request shows more than a TCP connection, and `/` shows more than
+// a health check, so they are tried in that order.
+
+import type { Pod, Service, ServicePort } from '../../../kubernetes/kinds/index.js'
+import { serviceName } from '../diagnosis/index.js'
+import { awaitResult, type ExperimentHost, sleep, type Task } from '../experiment/index.js'
+import { type ProbeCallResult, parseServiceProbe } from '../probe/index.js'
+import { portNumberOf } from './accounting/target-ports.js'
+
+const timeoutMs = 3_000
+const retryMs = 300
+/** A pod without a readiness probe is ready before it listens. */
+const listenWithinMs = 45_000
+/** A server may respond with errors until the Services that it calls are up. */
+const serverErrorMs = 10_000
+
+/** The fields of a probe, as in an experiment. */
+export interface ProbeFields {
+  readonly call: string
+  readonly [field: string]: unknown
+}
+
+/** Returns the probe of the Service's own address, or why it is not called. */
+export function* chooseProbe(host: ExperimentHost, service: Service, backend: Pod, warnings: string[]): Task<ProbeFields | string> {
+  const tcpPorts = (service.spec.ports ?? []).filter(({ protocol = 'TCP' }) => protocol === 'TCP')
+  const ports = tcpPorts.every(isForMetrics) ? tcpPorts : tcpPorts.filter(port => !isForMetrics(port))
+  if (ports.length === 0) return 'has no TCP port'
+  const isSimulated = host.name === 'simulator'
+  const declaresPorts = backend.spec.containers.some(container => container.ports?.length)
+  if (isSimulated && service.spec.clusterIP === 'None' && !declaresPorts) return 'is headless, and its pods declare no port'
+  if (isSimulated && ports.every(isForMetrics)) return 'only serves metrics'
+  for (const deadlineMs = host.nowMs() + listenWithinMs; ; yield* sleep(host, retryMs)) {
+    let reason = ''
+    for (const port of ports) {
+      const targetPort = portNumberOf(backend, port.targetPort ?? port.port)
+      const address = `${serviceName(service)}:${service.spec.clusterIP === 'None' ? (targetPort ?? port.port) : port.port}`
+      const { isAnswered, why, refusal } = yield* call(host, address, { protocol: 'tcp' })
+      reason ||= why
+      if (!isAnswered && refusal?.state !== 'other port') continue
+      if (isSimulated) return { call: address, dns: false }
+      const path = yield* choosePath(host, address, ['/', ...readinessPaths(backend, targetPort)])
+      const root = path === '/' ? undefined : yield* call(host, address)
+      if (root?.isServerError) warnings.push(`${address}/ failed even without faults: ${root.why}.`)
+      if (port !== ports[0]) warnings.push(`The first port of ${serviceName(service)} failed even without faults: ${reason}.`)
+      return { call: address + (path ?? ''), ...(path === undefined && { protocol: 'tcp' }), timeout: `${timeoutMs / 1_000}s` }
+    }
+    if (isSimulated)
+      return service.spec.internalTrafficPolicy === 'Local' ? 'only serves some nodes' : 'has no endpoint with its targetPort'
+    if (host.nowMs() >= deadlineMs) return `does not respond (${reason})`
+  }
+}
+
+const isForMetrics = ({ name = '' }: ServicePort): boolean => name.includes('metrics')
+
+const readinessPaths = (pod: Pod, port: number | undefined): string[] =>
+  pod.spec.containers
+    .flatMap(({ readinessProbe }) => readinessProbe?.httpGet ?? [])
+    .filter(request => portNumberOf(pod, request.port) === port)
+    .map(({ path = '/' }) => path.replace(/^\/?/, '/'))
+
+function* choosePath(host: ExperimentHost, address: string, paths: readonly string[]): Task<string | undefined> {
+  for (const path of paths)
+    for (const deadlineMs = host.nowMs() + serverErrorMs; host.nowMs() < deadlineMs; yield* sleep(host, retryMs)) {
+      const { status = 0, why, isServerError } = yield* call(host, address + path)
+      // A TLS server responds to plain HTTP with 400.
+      if (status >= 200 && (status < 400 || (status > 400 && path === paths.at(-1)))) return path
+      if (!isServerError && !why.includes('ECONNREFUSED')) break
+    }
+  return undefined
+}
+
+function* call(host: ExperimentHost, text: string, options: { readonly protocol?: 'tcp' } = {}): Task<ProbeCallResult> {
+  const probe = parseServiceProbe(text)
+  if (typeof probe === 'string') return { isAnswered: false, why: `${text} cannot be probed` }
+  return yield* awaitResult(host.probe({ ...probe, ...options, timeoutMs }))
+}

@@ -1,0 +1,64 @@
+// An action is a fault, an object change or an intervention in Raft that a user requests, as plain data. The dashboard
+// and the playground share this type. The dashboard's route, playground links and trace records call an action a
+// `deed`, because those formats are released.
+
+import { type Fault, FaultError, describeFault as faultSentence, findFaultKind, readFault } from '../../../faults/index.js'
+import { isObjectActionName, type ObjectAction, replicasMax, textLengthMax } from './object-action.js'
+import { describeRaftAction, isRaftAction, isRaftActionName, type RaftAction, readRaftAction } from './raft-action.js'
+
+export type Action = Fault | ObjectAction | RaftAction
+
+const keyLengthMax = 256
+
+type Fields = Readonly<Record<string, unknown>>
+
+export const isFault = (action: Action): action is Fault => !isObjectActionName(action.action) && !isRaftAction(action)
+
+export const isActionName = (name: unknown): boolean =>
+  isObjectActionName(name) || isRaftActionName(name) || findFaultKind(name) !== undefined
+
+/** Validates untrusted input. Returns the action or an error message. */
+export function readAction(value: unknown): Action | string {
+  if (typeof value !== 'object' || value === null) return 'an action must be an object'
+  const fields: Fields = 'deed' in value ? fromLegacyFormat(value) : (value as Fields)
+  const { action } = fields
+  if (!isActionName(action)) return `unknown action ${JSON.stringify(action)}`
+  if (isRaftActionName(action)) return readRaftAction(action, fields)
+  return isObjectActionName(action) ? parseObjectAction(action, fields) : tryReadFault(fields)
+}
+
+function parseObjectAction(action: ObjectAction['action'], { text, key, replicas }: Fields): ObjectAction | string {
+  if (action !== 'apply') {
+    if (typeof key !== 'string' || key === '' || key.length > keyLengthMax) return `${action} needs the key of an object`
+    if (action !== 'scale') return { action, key }
+    const isCount = typeof replicas === 'number' && Number.isInteger(replicas) && replicas >= 0 && replicas <= replicasMax
+    return isCount ? { action, key, replicas } : `replicas must be a whole number from 0 to ${replicasMax}`
+  }
+  if (typeof text !== 'string' || text.trim() === '') return 'apply needs YAML or JSON text'
+  return text.length > textLengthMax ? `the text is too large: the limit is ${textLengthMax / 1024} KiB` : { action, text }
+}
+
+/** Converts the released request format of the dashboard's route, such as `{ deed: 'cut', target: 'worker-1', other: 'control-0' }`. */
+const fromLegacyFormat = ({ deed, target, other, ...rest }: Fields): Fields => ({
+  ...rest,
+  action: deed,
+  targets: [target, other].filter(name => name !== undefined && name !== '')
+})
+
+function tryReadFault(fields: Fields): Fault | string {
+  try {
+    return readFault(fields)
+  } catch (error) {
+    if (error instanceof FaultError) return error.message
+    throw error
+  }
+}
+
+/** Describes the action in a sentence addressed to the user, such as "You apply objects". */
+export function describeAction(action: Action): string {
+  if (isFault(action)) return faultSentence(action)
+  if (isRaftAction(action)) return describeRaftAction(action)
+  if (action.action === 'apply') return 'You apply objects'
+  if (action.action === 'scale') return `You scale ${action.key} to ${action.replicas}`
+  return `You ${action.action === 'remove' ? 'delete' : 'restart'} ${action.key}`
+}

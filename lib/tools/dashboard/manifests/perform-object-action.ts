@@ -1,0 +1,61 @@
+// Performs an object action with the same requests that kubectl would make.
+
+import type { ApiClient } from '../../../kubernetes/client/index.js'
+import { type ApiObject, formatTime } from '../../../kubernetes/object/index.js'
+import type { Flow } from '../../../runtime/actor/index.js'
+import { type ObjectAction, restartableKinds, scalableKinds } from '../actions/index.js'
+import { type ActionResult, applyText, discoverResource, formatKindAndName, type ObjectRef, removeObject } from './apply.js'
+
+interface Workload extends ApiObject {
+  readonly spec?: {
+    readonly paused?: boolean
+    readonly template?: { readonly metadata?: { readonly annotations?: Readonly<Record<string, string>> } }
+  }
+}
+
+const restartedAt = 'kubectl.kubernetes.io/restartedAt'
+const failure = (text: string): ActionResult => ({ ok: false, text })
+
+/** `object` is the object that the action's key refers to, and `clusterMs` is the cluster's current time. */
+export function* performObjectAction(
+  api: ApiClient,
+  action: ObjectAction,
+  object: ObjectRef | undefined,
+  clusterMs: number
+): Flow<ActionResult> {
+  if (action.action === 'apply') return yield* applyText(api, action.text)
+  if (object === undefined) return failure(`${action.key} does not exist.`)
+  if (action.action === 'scale') return yield* scale(api, object, action.replicas)
+  return yield* action.action === 'remove' ? removeObject(api, object) : restart(api, object, formatTime(clusterMs))
+}
+
+/** Sends a merge patch to the scale subresource, as `kubectl scale` does, so admission sees a Scale object. */
+function* scale(api: ApiClient, object: ObjectRef, replicas: number): Flow<ActionResult> {
+  const name = formatKindAndName(object)
+  if (!scalableKinds.includes(object.kind)) return failure(`${name} cannot be scaled here. Supported kinds: ${scalableKinds.join(', ')}.`)
+  const resource = yield* discoverResource(api, object)
+  if (typeof resource === 'string') return failure(resource)
+  const response = yield* api.patch(resource, object.metadata, { spec: { replicas } }, { subresource: 'scale' })
+  return response.ok ? { ok: true, text: `${name} was scaled to ${replicas}.` } : failure(`${name}: ${response.error.message}.`)
+}
+
+/**
+ * Annotates the pod template with the time, as `kubectl rollout restart` does. The workload's update strategy then
+ * replaces the pods.
+ */
+function* restart(api: ApiClient, object: ObjectRef, time: string): Flow<ActionResult> {
+  const name = formatKindAndName(object)
+  if (!restartableKinds.includes(object.kind))
+    return failure(`${name} cannot be restarted. Supported kinds: ${restartableKinds.join(', ')}.`)
+  const resource = yield* discoverResource(api, object)
+  if (typeof resource === 'string') return failure(resource)
+  const current = yield* api.get(resource, object.metadata)
+  if (!current.ok) return failure(`${name}: ${current.error.message}.`)
+  const { paused, template } = (current.value as Workload).spec ?? {}
+  if (paused === true) return failure(`${name} is paused and cannot be restarted: resume its rollout first.`)
+  if (template?.metadata?.annotations?.[restartedAt] === time)
+    return failure(`${name} was restarted less than a second ago. Wait and try again.`)
+  const patch = { spec: { template: { metadata: { annotations: { [restartedAt]: time } } } } }
+  const response = yield* api.patch(resource, object.metadata, patch, { type: 'strategic' })
+  return response.ok ? { ok: true, text: `${name} was restarted.` } : failure(`${name}: ${response.error.message}.`)
+}

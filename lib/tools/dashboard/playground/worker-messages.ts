@@ -1,0 +1,62 @@
+// The messages between the dashboard and the workers that run simulations.
+
+import type { FaultList } from '../../../faults/index.js'
+import type { ActorInspection } from '../../../runtime/actor/index.js'
+import type { TraceRecord } from '../../../runtime/trace/index.js'
+import type { ExperimentProgress, SubmittedExperiment } from '../../chaos/experiment/index.js'
+import type { Action } from '../actions/index.js'
+import type { ActionResult } from './index.js'
+import type { PlannedAction } from './interactive-simulation-base.js'
+import type { PlaygroundRun } from './player.js'
+import type { SimLink } from './share-link-format.js'
+
+export type ToWorld =
+  | { readonly type: 'play'; readonly piece: PlaygroundRun }
+  /** The user has started to click or type, so the real simulation will soon be needed in place of the recording. */
+  | { readonly type: 'load' }
+  | { readonly type: 'setSpeed'; readonly speed: number }
+  | { readonly type: 'playUntil'; readonly us: number }
+  | { readonly type: 'perform'; readonly id: number; readonly deed: Action }
+  /** Rewinds the run to `us`. Batches then carry this `branch` number until the next rewind. */
+  | { readonly type: 'goOnFrom'; readonly us: number; readonly branch: number }
+  | { readonly type: 'listFaults' }
+  | { readonly type: 'inspect'; readonly address: string }
+  /** Acknowledges a batch. */
+  | { readonly type: 'taken' }
+
+export type FromWorld =
+  | { readonly type: 'batch'; readonly records: readonly TraceRecord[]; readonly nowUs: number; readonly branch: number }
+  | { readonly type: 'paced'; readonly speed: number }
+  | { readonly type: 'told'; readonly text: string }
+  | { readonly type: 'did'; readonly deeds: readonly PlannedAction[] }
+  | { readonly type: 'answered'; readonly id: number; readonly answer: ActionResult }
+  | { readonly type: 'faults'; readonly list: FaultList; readonly nowMs: number }
+  | { readonly type: 'inspected'; readonly inspection: ActorInspection | undefined }
+  /** A heartbeat that a worker sends every second while it runs a user's code. */
+  | { readonly type: 'alive' }
+  | { readonly type: 'failed'; readonly reason: string }
+  /** A `kabuki sim` run has finished. */
+  | { readonly type: 'over'; readonly hash: string; readonly text: string }
+
+/** The message to the worker that runs `kabuki sim`. */
+export interface ToSim {
+  readonly type: 'sim'
+  readonly sim: SimLink['sim']
+}
+
+/** The message to the worker that runs an experiment in the simulator. */
+export interface ToExperiment {
+  readonly given: SubmittedExperiment
+  /** Whether to send the trace records, so that the user can view the run. */
+  readonly isRecorded: boolean
+}
+
+export type FromExperiment =
+  | { readonly type: 'progress'; readonly progress: ExperimentProgress; readonly records: readonly TraceRecord[] }
+  | { readonly type: 'failed'; readonly reason: string }
+
+/** The type of a worker's global scope. The DOM typings only describe that of a window. */
+export interface WorkerScope<In, Out> {
+  onmessage: ((event: { readonly data: In }) => void) | null
+  postMessage(message: Out): void
+}

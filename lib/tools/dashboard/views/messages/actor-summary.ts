@@ -1,0 +1,66 @@
+// Summarizes one actor at one moment: its state and since when, its restarts, its latest log lines and its peers.
+
+import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
+import type { ActorRecord, NoteRecord } from '../../../../runtime/trace/index.js'
+
+export interface ActorSummary {
+  readonly record: ActorRecord
+  /** When the actor entered its current state (running, paused or down). */
+  readonly sinceUs: number
+  readonly restarts: number
+  /** The actor's log records, newest first. */
+  readonly notes: readonly NoteRecord[]
+  /** The actors that it exchanged messages with, busiest first. */
+  readonly peers: readonly PeerTraffic[]
+}
+
+export interface PeerTraffic {
+  readonly address: string
+  readonly sent: number
+  readonly received: number
+}
+
+const notesMax = 6
+const peersMax = 8
+const messagesMax = 20_000 // The maximum number of messages to scan per call.
+const logLookbackUs = 600_000_000 // How far back to search for the actor's log records.
+
+/** Returns undefined if the actor did not exist yet. Messages are counted over the preceding `spanUs`. */
+export function summarizeActor(history: ClusterHistory, address: string, us: number, spanUs: number): ActorSummary | undefined {
+  const record = history.actorAt(address, us)
+  if (record === undefined) return undefined
+  const states = history.actorStates(address).filter(({ atUs }) => atUs <= us)
+  const previousStateIndex = states.findLastIndex(({ state }) => state !== record.state)
+  const restarts = states.filter(({ state }, index) => state !== 'down' && states[index - 1]?.state === 'down').length
+  const notes = history
+    .eventsBetween(us - logLookbackUs, us)
+    .filter((event): event is NoteRecord => event.what === 'note' && event.address === address)
+  return {
+    record,
+    sinceUs: states[previousStateIndex + 1]?.atUs ?? record.atUs,
+    restarts,
+    notes: notes.slice(-notesMax).reverse(),
+    peers: peersOf(history, address, us, spanUs)
+  }
+}
+
+function peersOf(history: ClusterHistory, address: string, us: number, spanUs: number): PeerTraffic[] {
+  const peers = new Map<string, { address: string; sent: number; received: number }>()
+  const peerFor = (name: string) => {
+    const found = peers.get(name) ?? { address: name, sent: 0, received: 0 }
+    peers.set(name, found)
+    return found
+  }
+  for (const { from, to } of history.messagesBetween(us - spanUs, us).slice(-messagesMax)) {
+    if (from === address) peerFor(to).sent++
+    else if (to === address) peerFor(from).received++
+  }
+  return [...peers.values()].sort((a, b) => b.sent + b.received - a.sent - a.received).slice(0, peersMax)
+}
+
+/** Formats the non-empty fields, such as "address 127.0.0.1, port 6443". */
+export const formatFields = (fields: Readonly<Record<string, unknown>>): string =>
+  Object.entries(fields)
+    .filter(([, value]) => value !== '' && value !== undefined)
+    .map(([name, value]) => `${name} ${typeof value === 'object' ? JSON.stringify(value) : value}`)
+    .join(', ')

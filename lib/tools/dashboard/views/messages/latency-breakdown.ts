@@ -1,0 +1,93 @@
+// Breaks down a request's latency into the time that each actor worked on it and the time that it waited in a mailbox.
+//
+// It follows the critical path backwards from the response. Work outside that path delayed nothing and is ignored.
+
+import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
+import type { MessageRecord } from '../../../../runtime/trace/index.js'
+import { createNameShortener } from '../shorten-actor-names.js'
+import { participantOf } from './diagram.js'
+
+export interface LatencyShare {
+  /**
+   * Names the actor that was working, or the actor in whose mailbox a message waited. Working time includes waits that
+   * no message shows, such as for a disk.
+   */
+  readonly text: string
+  readonly us: number
+}
+
+export interface LatencyBreakdown {
+  readonly totalUs: number
+  /** The contributions, longest first. Very short ones are left out. */
+  readonly waits: readonly LatencyShare[]
+}
+
+const hopsMax = 1_000
+const messagesMax = 20_000 // The maximum number of messages to scan for each response.
+const waitsMax = 6
+const shareMin = 0.02
+const httpRequestIdPattern = / by \S+ \((\d+)\)$/
+
+/** Returns undefined if the message is not a request or has no response yet. */
+export function breakDownLatency(history: ClusterHistory, request: MessageRecord): LatencyBreakdown | undefined {
+  const response = findResponse(history, request)
+  if (response === undefined) return undefined
+  const name = createNameShortener(history, response.atUs)
+  const sums = new Map<string, LatencyShare>()
+  const add = (text: string, us: number): void => void sums.set(text, { text, us: (sums.get(text)?.us ?? 0) + Math.max(0, us) })
+  const deliveryLabel = ({ to }: MessageRecord): string =>
+    to === request.from ? 'on the way back' : `waiting for ${name(participantOf(to))}`
+  let message = response
+  for (let hops = 0; hops < hopsMax && message !== request; hops++) {
+    add(deliveryLabel(message), message.atUs - message.sentUs)
+    const previous = criticalPredecessorOf(history, message, request)
+    add(name(participantOf(message.from)), message.sentUs - previous.atUs)
+    message = previous
+  }
+  add(deliveryLabel(request), request.atUs - request.sentUs)
+  const totalUs = response.atUs - request.sentUs
+  const waits = [...sums.values()].filter(({ us }) => us >= totalUs * shareMin).sort((a, b) => b.us - a.us)
+  return { totalUs, waits: waits.slice(0, waitsMax) }
+}
+
+/** Returns the last related message that the sender received before it sent this one. The result is never earlier than `request`. */
+function criticalPredecessorOf(history: ClusterHistory, message: MessageRecord, request: MessageRecord): MessageRecord {
+  const cause = history.message(message.cause)
+  if (cause === undefined || cause.atUs < request.atUs) return request
+  return message.kind === 'answer' || message.kind === 'failure' ? (lastReceivedBeforeResponse(history, cause, message) ?? cause) : cause
+}
+
+/**
+ * The recorded cause of a response is its request. This finds what the responder actually waited for, which is the last
+ * message that it received as a consequence of that request.
+ */
+function lastReceivedBeforeResponse(history: ClusterHistory, request: MessageRecord, response: MessageRecord): MessageRecord | undefined {
+  const { messages } = history
+  const ids = new Set([request.id])
+  const first = history.messageCountAt(request.atUs - 1)
+  let last: MessageRecord | undefined
+  for (let index = first; index < Math.min(messages.length, first + messagesMax); index++) {
+    const message = messages[index] as MessageRecord
+    if (message.atUs > response.sentUs) break
+    if (!ids.has(message.cause)) continue
+    ids.add(message.id)
+    if (message.to === response.from) last = message
+  }
+  return last
+}
+
+function findResponse(history: ClusterHistory, request: MessageRecord): MessageRecord | undefined {
+  const { id, kind, type, from, to, text, atUs } = request
+  const httpRequestId = httpRequestIdPattern.exec(text)?.[1]
+  if (kind !== 'ask' && (type !== 'httpRequest' || httpRequestId === undefined)) return undefined
+  const isResponse = (message: MessageRecord): boolean =>
+    kind === 'ask'
+      ? message.cause === id && (message.kind === 'answer' || message.kind === 'failure')
+      : message.type === 'respond' && message.text.startsWith(`id ${httpRequestId},`)
+  const { messages } = history
+  for (let index = history.messageCountAt(atUs - 1); index < messages.length; index++) {
+    const message = messages[index] as MessageRecord
+    if (message.from === to && message.to === from && isResponse(message)) return message
+  }
+  return undefined
+}

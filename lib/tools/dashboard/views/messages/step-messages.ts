@@ -1,0 +1,55 @@
+// Finds the messages that carried out the writes of a recorded chain, and that delivered each write to the next author.
+
+import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
+import type { Step } from '../../../../observability/history/why/index.js'
+import type { MessageRecord } from '../../../../runtime/trace/index.js'
+import { isDashboardMessage } from '../shorten-actor-names.js'
+import { deliveredRevisionOf, findApiRequest, findWrite, watchRevisionsOf } from './message-revision-links.js'
+
+/** Messages that stand out in the diagram, while all others are dimmed. */
+export interface MessageHighlight {
+  /** The messages in the order in which they were handled. */
+  readonly messages: readonly MessageRecord[]
+  readonly selected?: MessageRecord
+}
+
+const scannedMax = 4_000 // The number of messages after a request in which its effects are looked for.
+
+/** A step has no messages if it was not a write, or if they were not recorded. */
+export function messagesOfSteps(history: ClusterHistory, steps: readonly Step[]): MessageRecord[] {
+  const found = new Set<MessageRecord>()
+  for (const [index, step] of steps.entries()) {
+    const readers = steps.filter(({ causes }) => causes.includes(index)).flatMap(({ address }) => address ?? [])
+    for (const message of messagesOfStep(history, step, readers)) found.add(message)
+  }
+  return [...found].sort((a, b) => a.atUs - b.atUs)
+}
+
+/** Returns the request of a write, the messages that served it, and the watch events that brought it to the readers. */
+export function messagesOfStep(history: ClusterHistory, { revision, atUs }: Step, readers: readonly string[] = []): MessageRecord[] {
+  const write = revision === undefined ? undefined : findWrite(history, { first: revision, last: revision }, atUs)
+  if (revision === undefined || write === undefined) return []
+  const request = findApiRequest(history, write) ?? write
+  const found = [request]
+  const serving = new Set([request.id])
+  const first = history.messageCountAt(request.atUs - 1)
+  let isAnswered = false
+  for (const message of history.messages.slice(first, first + scannedMax)) {
+    if (isDashboardMessage(message)) continue
+    if (deliveredRevisionOf(message) === revision && readers.includes(message.to)) {
+      const batch = history.message(message.cause)
+      if (batch !== undefined && carriesRevision(batch, revision)) found.push(batch)
+      found.push(message)
+    } else if (!isAnswered && message.kind !== 'items' && serving.has(message.cause)) {
+      serving.add(message.id)
+      found.push(message)
+      isAnswered = message.from === request.to && message.to === request.from
+    }
+  }
+  return found
+}
+
+export function carriesRevision(storeBatch: MessageRecord, revision: number): boolean {
+  const range = watchRevisionsOf(storeBatch)
+  return range !== undefined && range.first <= revision && revision <= range.last
+}

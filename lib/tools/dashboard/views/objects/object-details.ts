@@ -1,0 +1,202 @@
+// Summarizes an object for the details panel: its main fields, its conditions and its history.
+
+import { formatLabelSelector, formatSelector, parseTime, selectorOfMap } from '../../../../kubernetes/object/index.js'
+import { getOwn } from '../../../../runtime/std/index.js'
+import type { ClockRecord, ObjectRecord, TracedObject } from '../../../../runtime/trace/index.js'
+import { type Difference, diffObjects } from './differences.js'
+
+export interface DetailField {
+  readonly name: string
+  readonly text: string
+  /** The store key of the object that the field refers to. */
+  readonly key?: string
+}
+
+export interface ConditionView {
+  readonly type: string
+  readonly status: string
+  readonly text: string
+  /** The time since the condition's last transition, or undefined if that is unknown. */
+  readonly sinceUs: number | undefined
+}
+
+const fieldsMax = 24
+const textLengthMax = 160
+
+export function detailFieldsOf(object: TracedObject): DetailField[] {
+  const fields = (getOwn(fieldsByKind, object.kind) ?? genericFields)(object)
+  const { labels } = object.metadata as { readonly labels?: Record<string, string> }
+  const labelFields =
+    labels === undefined
+      ? []
+      : [
+          {
+            name: 'Labels',
+            text: Object.entries(labels)
+              .map(pair => pair.join('='))
+              .join(', ')
+          }
+        ]
+  return [...fields, ...labelFields].filter(({ text }) => text !== '')
+}
+
+const text = (value: unknown): string => (value === undefined || value === null ? '' : String(value))
+const joinNonEmpty = (parts: readonly unknown[]): string => parts.filter(part => part !== undefined && part !== '').join(', ')
+
+const workloadFields = ({ spec = {}, status = {} }: TracedObject): DetailField[] => [
+  {
+    name: 'Replicas',
+    text: joinNonEmpty(
+      [
+        `${spec.replicas ?? 1} desired`,
+        `${status.readyReplicas ?? 0} ready`,
+        status.updatedReplicas !== undefined && `${status.updatedReplicas} updated`
+      ].filter(part => part !== false)
+    )
+  },
+  { name: 'Images', text: imagesOf(spec.template?.spec) },
+  { name: 'Selector', text: spec.selector === undefined ? '' : formatLabelSelector(spec.selector) },
+  { name: 'Strategy', text: joinNonEmpty([spec.strategy?.type ?? spec.updateStrategy?.type]) }
+]
+
+const imagesOf = (spec: TracedObject['spec']): string => joinNonEmpty([...new Set((spec?.containers ?? []).map(({ image }: any) => image))])
+
+const fieldsByKind: Readonly<Record<string, (object: TracedObject) => DetailField[]>> = {
+  Deployment: workloadFields,
+  ReplicaSet: workloadFields,
+  StatefulSet: workloadFields,
+  Pod: ({ spec = {}, status = {} }) => [
+    { name: 'Node', text: text(spec.nodeName), key: `minions/${spec.nodeName}` },
+    { name: 'IP', text: text(status.podIP) },
+    { name: 'Images', text: imagesOf(spec) },
+    { name: 'Requests', text: requestsOf(spec) },
+    {
+      name: 'Restarts',
+      text: text((status.containerStatuses ?? []).reduce((sum: number, container: any) => sum + (container.restartCount ?? 0), 0) || '')
+    },
+    { name: 'Priority', text: spec.priority ? text(spec.priority) : '' },
+    { name: 'Node selector', text: spec.nodeSelector === undefined ? '' : formatSelector(selectorOfMap(spec.nodeSelector)) }
+  ],
+  Node: ({ spec = {}, status = {} }) => [
+    {
+      name: 'Allocatable',
+      text: joinNonEmpty(['cpu', 'memory', 'pods'].map(name => status.allocatable?.[name] && `${status.allocatable[name]} ${name}`))
+    },
+    {
+      name: 'Taints',
+      text: joinNonEmpty((spec.taints ?? []).map(({ key, value, effect }: any) => `${key}${value ? `=${value}` : ''}:${effect}`))
+    },
+    { name: 'Pod CIDR', text: text(spec.podCIDR) },
+    { name: 'Kubelet', text: text(status.nodeInfo?.kubeletVersion) }
+  ],
+  Service: ({ spec = {} }) => [
+    { name: 'Type', text: text(spec.type) },
+    { name: 'Cluster IP', text: text(spec.clusterIP) },
+    {
+      name: 'Ports',
+      text: joinNonEmpty(
+        (spec.ports ?? []).map(({ port, targetPort = port, protocol }: any) => `${port} → ${targetPort} ${protocol ?? ''}`.trim())
+      )
+    },
+    { name: 'Selector', text: spec.selector === undefined ? '' : formatSelector(selectorOfMap(spec.selector)) }
+  ]
+}
+
+function requestsOf(spec: TracedObject['spec']): string {
+  const containers: readonly any[] = spec?.containers ?? []
+  return joinNonEmpty(
+    containers.flatMap(({ name, resources }) =>
+      Object.entries(resources?.requests ?? {}).map(
+        ([resource, amount]) => `${containers.length > 1 ? `${name}: ` : ''}${amount} ${resource}`
+      )
+    )
+  )
+}
+
+/** The fallback for other kinds: lists the fields as they are. */
+function genericFields({ apiVersion: _version, kind: _kind, metadata: _metadata, ...rest }: TracedObject): DetailField[] {
+  const fields: DetailField[] = []
+  collect('', rest, fields)
+  return fields
+}
+
+function collect(path: string, value: unknown, fields: DetailField[]): void {
+  if (fields.length >= fieldsMax || path === 'status.conditions') return
+  const isNested = typeof value === 'object' && value !== null && !Array.isArray(value)
+  if (isNested) {
+    for (const [name, part] of Object.entries(value)) collect(path === '' ? name : `${path}.${name}`, part, fields)
+    return
+  }
+  const fullText = typeof value === 'string' ? value : (JSON.stringify(value) ?? '')
+  fields.push({ name: path, text: fullText.length > textLengthMax ? `${fullText.slice(0, textLengthMax - 1)}…` : fullText })
+}
+
+export function conditionsOf({ status }: TracedObject, clock: ClockRecord | undefined, us: number): ConditionView[] {
+  const conditions: readonly any[] = Array.isArray(status?.conditions) ? status.conditions : []
+  return conditions.map(({ type, status: state, reason = '', message = '', lastTransitionTime }) => ({
+    type: text(type),
+    status: text(state),
+    text: message || reason,
+    sinceUs: agoUs(lastTransitionTime, clock, us)
+  }))
+}
+
+/** Returns the age of a cluster timestamp at trace time `us`. */
+export function agoUs(time: unknown, clock: ClockRecord | undefined, us: number): number | undefined {
+  const thenMs = typeof time === 'string' ? parseTime(time) : undefined
+  if (thenMs === undefined || clock === undefined) return undefined
+  const nowMs = clock.clusterMs + ((us - clock.atUs) / 1000) * clock.scale
+  return Math.max(0, (nowMs - thenMs) * 1000)
+}
+
+// History ---------------------------------------------------------------------------------------------
+
+export interface ObjectChange {
+  readonly atUs: number
+  readonly revision: number
+  readonly what: 'created' | 'changed' | 'deleted' | 'first seen'
+  readonly differences: readonly Difference[]
+}
+
+const changesMax = 100
+
+/**
+ * Returns the object's changes up to `us`, newest first. An object that already existed at `knownSinceUs` is reported
+ * as 'first seen' instead of 'created'.
+ */
+export function changeHistoryOf(versions: readonly ObjectRecord[], us: number, knownSinceUs = 0): ObjectChange[] {
+  const changes: ObjectChange[] = []
+  for (let i = versions.length - 1; i >= 0 && changes.length < changesMax; i--) {
+    const { atUs, revision, object } = versions[i] as ObjectRecord
+    if (atUs > us) continue
+    const before = versions[i - 1]?.object ?? undefined
+    if (object === null) changes.push({ atUs, revision, what: 'deleted', differences: [] })
+    else if (before === undefined)
+      changes.push({
+        atUs,
+        revision,
+        what: i === 0 && knownSinceUs > 0 && atUs <= knownSinceUs ? 'first seen' : 'created',
+        differences: []
+      })
+    else {
+      const found = diffObjects(before, object)
+      if (found.length > 0) changes.push({ atUs, revision, what: 'changed', differences: found })
+    }
+  }
+  return changes
+}
+
+const base64 = /^[A-Za-z0-9+/]*={0,2}$/
+
+/** Returns false for a Secret whose values were redacted. Applying such an object would lose its values. */
+export const isUnredacted = ({ kind, data }: TracedObject): boolean =>
+  kind !== 'Secret' || Object.values(data ?? {}).every(value => typeof value === 'string' && base64.test(value))
+
+/**
+ * Returns the object as a manifest that a user could apply. The status is dropped, and the metadata is reduced to the
+ * name, namespace, labels and annotations.
+ */
+export function toManifest({ status: _status, metadata, apiVersion, kind, ...rest }: TracedObject): Record<string, unknown> {
+  const { name, namespace, labels, annotations } = metadata
+  return { apiVersion, kind, metadata: { name, namespace, labels, annotations }, ...rest }
+}

@@ -1,0 +1,408 @@
+// The dashboard's shared state: the cluster history from one source, the displayed time and the selection.
+//
+// All views show the same time. If `playheadUs` is undefined, they follow the present. Otherwise they are paused or
+// replay the recording at `speed`, and a simulated cluster waits meanwhile. A view can also control the time with its
+// own `TimeDriver`.
+
+import { computed, type ReadonlySignal, type Signal, signal } from '@preact/signals'
+import { ClusterHistory } from '../../../observability/history/cluster/index.js'
+import { isRuntimeMessage, type Sentence, Story, type WhyAnswer } from '../../../observability/history/story/index.js'
+import type { Action } from '../actions/index.js'
+import { findAdjacentSentence } from '../views/index.js'
+import { traceStartMs } from './format-time.js'
+import { tourProgress } from './tour-state.js'
+import type { DashboardSource } from './trace-source.js'
+
+export interface Selection {
+  readonly what: 'machine' | 'actor' | 'object' | 'message'
+  /** A machine's name, an actor's address, an object's key or a message's ID, depending on `what`. */
+  readonly name: string
+}
+
+/** What the Why panel explains. An object is explained as of the displayed time, unless `pinnedUs` is set. */
+export type Question =
+  | { readonly key: string; readonly title: string; readonly pinnedUs?: number | undefined }
+  | { readonly sentence: Sentence }
+
+export interface Notice {
+  readonly text: string
+  readonly isError: boolean
+}
+
+/**
+ * Advances the displayed time by one frame. Given the real time that has elapsed, it returns the new displayed time and
+ * whether playback stops there.
+ */
+export type TimeDriver = (us: number, elapsedMs: number) => { readonly us: number; readonly isOver: boolean }
+
+const spanUsDefault = 2_000_000
+const defaultWindowMs = 8000 // By default, the diagrams cover what passes in this much real time.
+const urlUpdateMs = 1000
+const spanUsMin = 2000
+const spanPaddingFactor = 1.25
+const frameMsMax = 100 // The time per frame is capped, so that a tab that was hidden resumes where it left off.
+/**
+ * A message is recorded only when it arrives. To display messages in flight, the simulation must run this far ahead of
+ * the displayed time.
+ */
+const lookAheadUs = 50_000
+const lookAheadUsMin = 2000
+const resumeSpeedMin = 0.05
+
+export class DashboardState {
+  readonly history = new ClusterHistory()
+  readonly story = new Story(this.history)
+  readonly source: DashboardSource
+  /** A counter that increases, at most once per frame, when the cluster history changes. Components read it in order to re-render. */
+  readonly historyVersion: Signal<number> = signal(0)
+  /** The time at which playback is paused or replaying, or undefined while following the present. */
+  readonly playheadUs: Signal<number | undefined> = signal(undefined)
+  readonly displayedUs: ReadonlySignal<number>
+  /** The length of the period before the displayed time that the diagrams cover. */
+  readonly spanUs: Signal<number> = signal(spanUsDefault)
+  readonly selection: Signal<Selection | undefined> = signal(undefined)
+  readonly question: Signal<Question | undefined> = signal(undefined)
+  /** The answer that the Why panel shows. The message diagram dims whatever is not part of it. */
+  readonly answer: Signal<WhyAnswer | undefined> = signal(undefined)
+  /** The text in the manifest editor, or undefined if the editor is closed. */
+  readonly draft: Signal<string | undefined> = signal(undefined)
+  readonly isHelpOpen: Signal<boolean> = signal(false)
+  /**
+   * The name of the selected view. For the value "stage", a phone displays only the machine list, and a larger screen
+   * adds the first view beside it.
+   */
+  readonly view: Signal<string> = signal('stage')
+  /** How the diagram of a user's system spaces its messages. */
+  readonly spacing: Signal<'time' | 'order'> = signal('time')
+  /** The playback speed as a multiple of real time. 0 means paused. */
+  readonly speed: Signal<number> = signal(1)
+  /** If set, this function advances the displayed time instead of `speed`. */
+  readonly timeDriver: Signal<TimeDriver | undefined> = signal(undefined)
+  /** The furthest time displayed so far, while the simulation runs ahead of the dashboard. The user sees this time as the present. */
+  readonly furthestDisplayedUs: Signal<number | undefined> = signal(undefined)
+  /** Whether the simulation is replaying up to the displayed time in order to continue from there. */
+  readonly isReplaying: Signal<boolean> = signal(false)
+  /** The result of the last action, or the reason why the source has ended. */
+  readonly notice: Signal<Notice | undefined> = signal(undefined)
+  readonly hasEnded: Signal<boolean> = signal(false)
+  /** See `SourceListener.lagChanged`. */
+  readonly lagMs: Signal<number | undefined> = signal(undefined)
+  /** Setting this replaces the current source with another one. */
+  readonly nextSource: Signal<DashboardSource | undefined> = signal(undefined)
+  #isRedrawScheduled = false
+  #followSpeed = 1 // The speed at which the dashboard last followed the present.
+  #requestedUntilUs = 0 // The time up to which the simulation was last asked to run.
+  #pendingActions: Promise<unknown> = Promise.resolve()
+  #frame = 0
+  #frameMs = 0
+  #autoSpanUs = spanUsDefault
+  #linkTimer: ReturnType<typeof setInterval> | undefined
+
+  constructor(source: DashboardSource) {
+    this.source = source
+    if (source.view !== undefined) this.view.value = source.view
+    if (source.spanUs !== undefined) this.spanUs.value = source.spanUs
+    this.displayedUs = computed(() => this.playheadUs.value ?? this.#newestUs(this.historyVersion.value))
+  }
+
+  start(): void {
+    if (this.source.linkTo !== undefined) this.#linkTimer = setInterval(() => this.#updateUrl(), urlUpdateMs)
+    this.source.start({
+      records: received => {
+        const records = this.source.isSystem === true ? received.filter(record => !isRuntimeMessage(record)) : received
+        traceStartMs.value = this.source.startedMs
+        this.history.add(records)
+        this.story.add(records)
+        if (this.source.isSystem === true && records.some(({ what }) => what === 'verdict')) this.#showFailure()
+        this.#scheduleRedraw()
+      },
+      reached: us => {
+        this.history.advanceTo(us)
+        this.#scheduleRedraw()
+      },
+      rewound: us => this.#rewind(us),
+      restarted: us => {
+        this.follow()
+        this.#rewind(-1)
+        this.history.startAt(us)
+      },
+      backfilled: story => {
+        this.story.replaceWith(story)
+        this.#scheduleRedraw()
+      },
+      lagChanged: ms => {
+        this.lagMs.value = ms
+      },
+      speedChanged: speed => {
+        this.#followSpeed = speed
+        if (this.playheadUs.value !== undefined) return
+        this.speed.value = speed
+        this.#adaptSpanToSpeed(speed)
+      },
+      statusChanged: text => {
+        this.notice.value = text === '' ? undefined : { text, isError: false }
+      },
+      ended: reason => {
+        this.hasEnded.value = true
+        this.speed.value = 0
+        this.#fitSpan()
+        if (reason !== '') this.notice.value = { text: reason, isError: true }
+        if (this.source.atUs !== undefined) this.seekTo(this.source.atUs)
+        this.#scheduleRedraw()
+      }
+    })
+  }
+
+  #showFailure(): void {
+    this.spacing.value = 'order'
+    this.view.value = 'messages'
+  }
+
+  #rewind(us: number): void {
+    this.history.truncate(us)
+    this.story.truncate(us)
+    const question = this.question.value
+    const askedUs = question !== undefined && 'sentence' in question ? question.sentence.atUs : question?.pinnedUs
+    if (askedUs !== undefined && askedUs > us) this.question.value = undefined
+    if (!this.isReplaying.value) this.playheadUs.value = undefined
+    this.#requestedUntilUs = 0
+    this.#scheduleRedraw()
+  }
+
+  /** Shrinks the span so that a short recording fills the diagrams. A run may last only microseconds. */
+  #fitSpan(): void {
+    const { sinceUs, untilUs } = this.history
+    if (untilUs > sinceUs) this.spanUs.value = Math.min(this.spanUs.value, untilUs - sinceUs)
+  }
+
+  stop(): void {
+    cancelAnimationFrame(this.#frame)
+    clearInterval(this.#linkTimer)
+    this.source.stop?.()
+  }
+
+  showView(view: string): void {
+    this.view.value = view
+  }
+
+  select(what: Selection['what'], name: string): void {
+    const now = this.selection.value
+    this.selection.value = now?.what === what && now.name === name ? undefined : { what, name }
+  }
+
+  /**
+   * Pauses at the given time, or follows the present if that time is at or after the end of the recording. If `sinceUs`
+   * is provided, the span is adjusted to include it.
+   */
+  seekTo(us: number, sinceUs?: number): void {
+    if (sinceUs !== undefined) this.#setAutoSpan(Math.max(spanUsMin, (us - sinceUs) * spanPaddingFactor))
+    if (us >= this.history.untilUs) return this.follow()
+    this.#pauseAt(us)
+  }
+
+  /** Pauses at the given time, even if it is the present, and runs the simulation ahead to record the messages in flight. */
+  pauseAt(us = this.displayedUs.value): void {
+    if (this.playheadUs.value === undefined && this.source.timeControl !== undefined) this.furthestDisplayedUs.value = us
+    this.#pauseAt(us)
+    if (this.#followSpeed > 0) this.#followSpeed = Math.max(resumeSpeedMin, this.#followSpeed)
+    this.#lookAhead(us)
+  }
+
+  /** Lets the driver control the displayed time, until it finishes or the user seeks or changes the speed. */
+  startTimeDriver(driver: TimeDriver): void {
+    this.pauseAt()
+    this.timeDriver.value = driver
+    cancelAnimationFrame(this.#frame)
+    this.#frameMs = performance.now()
+    this.#frame = requestAnimationFrame(this.#handleFrame)
+  }
+
+  /**
+   * Stops the time driver and resumes the previous speed. A minimum speed avoids returning to the extreme slow motion
+   * of an election.
+   */
+  stopTimeDriver(): void {
+    if (this.timeDriver.value === undefined) return
+    this.setSpeed(this.source.timeControl === undefined ? 1 : Math.max(resumeSpeedMin, this.#followSpeed))
+  }
+
+  /** Moves to the next or previous event. */
+  step(direction: 1 | -1): void {
+    const next = findAdjacentSentence(this.story.sentences(), this.displayedUs.value, direction)
+    if (next !== undefined) this.seekTo(next.atUs, next.sinceUs)
+    else if (direction > 0) this.follow()
+  }
+
+  /** Returns to the present and resumes the previous speed. */
+  follow(): void {
+    if (this.playheadUs.value === undefined) return
+    if (this.timeDriver.value !== undefined) this.#followSpeed = Math.max(resumeSpeedMin, this.#followSpeed)
+    this.timeDriver.value = undefined
+    this.furthestDisplayedUs.value = undefined
+    this.speed.value = this.hasEnded.value ? 0 : this.#followSpeed
+    this.#adaptSpanToSpeed(this.#followSpeed)
+    this.playheadUs.value = undefined
+    this.source.timeControl?.setSpeed(this.speed.value)
+  }
+
+  /**
+   * Sets the speed of the simulation if the dashboard is following one. Otherwise it sets the speed at which the
+   * recording is replayed.
+   */
+  setSpeed(requested: number): void {
+    const isAtEnd = this.playheadUs.value === undefined
+    const speed = isAtEnd && this.#isLive ? Math.min(1, requested) : requested // Playback cannot run ahead of a live cluster.
+    this.timeDriver.value = undefined
+    this.speed.value = speed
+    this.#adaptSpanToSpeed(speed)
+    if (isAtEnd && this.source.timeControl !== undefined) {
+      this.#followSpeed = speed
+      return this.source.timeControl.setSpeed(speed)
+    }
+    if (isAtEnd && this.hasEnded.value) this.playheadUs.value = this.history.sinceUs
+    else if (isAtEnd && speed < 1) this.playheadUs.value = this.history.untilUs
+    cancelAnimationFrame(this.#frame)
+    this.#frameMs = performance.now()
+    if (speed > 0 && this.playheadUs.value !== undefined) this.#frame = requestAnimationFrame(this.#handleFrame)
+  }
+
+  /**
+   * Performs a user's action. A simulation performs it at the displayed time and continues from there. A running
+   * cluster performs it in the present.
+   */
+  async perform(action: Action): Promise<void> {
+    const { source } = this
+    const { timeControl } = source
+    if (source.perform === undefined) return
+    // The Raft view stays paused after a fault, so that the user can step through its effects. It does not stay paused
+    // after an object action, which causes too many writes to step through.
+    const isInRing = this.view.value === 'raft' && this.playheadUs.value !== undefined && this.speed.value === 0
+    if (timeControl !== undefined && isInRing && 'targets' in action) return this.performAtDisplayedTime([action])
+    const { value: heldUs } = this.playheadUs
+    this.follow()
+    if (heldUs !== undefined) timeControl?.continueFrom(heldUs)
+    this.notice.value = await this.#runAction(action)
+  }
+
+  /** Performs the actions in a simulation at the displayed time, and stays paused there. Only errors are reported to the user. */
+  performAtDisplayedTime(actions: readonly Action[]): Promise<void> {
+    const us = this.displayedUs.value
+    if (this.playheadUs.value === undefined) this.#pauseAt(us)
+    this.isReplaying.value = true
+    const done = this.#pendingActions.then(async () => {
+      this.source.timeControl?.continueFrom(us)
+      for (const action of actions) {
+        const notice = await this.#runAction(action)
+        if (notice.isError) this.notice.value = notice
+      }
+      if (this.#pendingActions !== done) return
+      this.isReplaying.value = false
+      if (this.playheadUs.value === undefined) return
+      this.furthestDisplayedUs.value = us
+      this.#lookAhead(us)
+    })
+    this.#pendingActions = done
+    return done
+  }
+
+  async #runAction(action: Action): Promise<Notice> {
+    try {
+      return { text: (await this.source.perform?.(action)) ?? '', isError: false }
+    } catch (error) {
+      return { text: error instanceof Error ? error.message : String(error), isError: true }
+    }
+  }
+
+  #pauseAt(us: number): void {
+    if (this.playheadUs.value === undefined) this.#followSpeed = this.speed.value
+    this.timeDriver.value = undefined
+    this.playheadUs.value = Math.max(this.history.sinceUs, Math.round(us))
+    this.speed.value = 0
+    this.source.timeControl?.setSpeed(0)
+  }
+
+  /** Runs the simulation ahead if necessary, and returns whether enough has been recorded after the given time. */
+  #lookAhead(us: number): boolean {
+    const { timeControl } = this.source
+    if (timeControl === undefined || this.hasEnded.value) return true
+    if (this.isReplaying.value) return false
+    if (Math.max(this.#requestedUntilUs, this.history.untilUs) < us + 2 * lookAheadUs) {
+      this.#requestedUntilUs = Math.round(us) + 3 * lookAheadUs
+      timeControl.playUntil(this.#requestedUntilUs)
+    }
+    return this.history.untilUs >= us + lookAheadUsMin
+  }
+
+  #advanceWithDriver(driver: TimeDriver, heldUs: number, elapsedMs: number): void {
+    const { us, isOver } = this.#lookAhead(heldUs) ? driver(heldUs, elapsedMs) : { us: heldUs, isOver: false }
+    const { untilUs } = this.history
+    this.playheadUs.value = Math.min(us, untilUs)
+    if (this.furthestDisplayedUs.value !== undefined)
+      this.furthestDisplayedUs.value = Math.max(this.furthestDisplayedUs.value, this.playheadUs.value)
+    if (isOver || (us >= untilUs && this.hasEnded.value)) this.timeDriver.value = undefined
+    else this.#frame = requestAnimationFrame(this.#handleFrame)
+  }
+
+  readonly #handleFrame = (nowMs: number): void => {
+    const heldUs = this.playheadUs.value
+    const elapsedMs = Math.min(frameMsMax, Math.max(0, nowMs - this.#frameMs))
+    this.#frameMs = nowMs
+    if (heldUs !== undefined && this.timeDriver.value !== undefined)
+      return this.#advanceWithDriver(this.timeDriver.value, heldUs, elapsedMs)
+    if (heldUs === undefined || this.speed.value === 0) return
+    const us = Math.round(heldUs + elapsedMs * 1000 * this.speed.value)
+    const { untilUs } = this.history
+    // Slow motion does not switch to following a live cluster, because it would fall behind again immediately.
+    const isSlower = this.#isLive && this.speed.value < 1
+    if (us >= untilUs && !isSlower) return this.#handleCaughtUp()
+    this.playheadUs.value = Math.min(us, untilUs)
+    this.#frame = requestAnimationFrame(this.#handleFrame)
+  }
+
+  /** Whether the source is a running cluster, whose time the dashboard cannot control. */
+  get #isLive(): boolean {
+    return this.source.timeControl === undefined && !this.hasEnded.value
+  }
+
+  /** Follows the present once the replay has caught up. A simulation continues at the speed of the replay. */
+  #handleCaughtUp(): void {
+    this.#followSpeed = this.source.timeControl === undefined ? 1 : this.speed.value
+    this.follow()
+  }
+
+  /** Scales the span with the playback speed, unless the user has chosen a span. */
+  #adaptSpanToSpeed(speed: number): void {
+    if (speed > 0 && this.spanUs.value === this.#autoSpanUs) this.#setAutoSpan(Math.min(10, speed) * defaultWindowMs * 1000)
+  }
+
+  #setAutoSpan(spanUs: number): void {
+    this.#autoSpanUs = Math.round(spanUs)
+    this.spanUs.value = this.#autoSpanUs
+  }
+
+  /**
+   * Updates the URL so that it restores the current display. This runs on a timer, because browsers limit how often the
+   * URL may change.
+   */
+  #updateUrl(): void {
+    const us = this.playheadUs.value ?? this.history.untilUs // `displayedUs` lags behind until the next frame.
+    const link = this.source.linkTo?.(Math.round(us), Math.round(this.spanUs.value), this.view.value)
+    // Leave the URL unchanged, so that a reload restarts the tour.
+    if (tourProgress.value !== undefined && link?.includes('deeds=') !== true) return
+    if (link !== undefined && `#${link}` !== location.hash) history.replaceState(null, '', `#${link}`)
+  }
+
+  #newestUs(_changes: number): number {
+    return this.history.untilUs
+  }
+
+  // Triggers at most one redraw per frame, however many records arrive.
+  #scheduleRedraw(): void {
+    if (this.#isRedrawScheduled) return
+    this.#isRedrawScheduled = true
+    requestAnimationFrame(() => {
+      this.#isRedrawScheduled = false
+      this.historyVersion.value++
+    })
+  }
+}

@@ -1,0 +1,172 @@
+// A collapsible form for every fault that can hit the selected machine, pod or apiserver, with the same options as the command. The Faults
+// view uses the same form, with extra fields for the targets.
+
+import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
+import {
+  camelCase,
+  defaultOf,
+  type FaultKind,
+  type FaultOption,
+  faultKindOf,
+  faultOptionsOf,
+  formatOption,
+  targetParametersOf
+} from '../../../faults/index.js'
+import { faultNames } from '../../user-actors/index.js'
+import { type FaultTargetKind, faultsFor, readAction } from '../actions/index.js'
+import type { DashboardState } from './dashboard-state.js'
+
+export interface FaultFormProps {
+  readonly dashboard: DashboardState
+  readonly victim: FaultTargetKind
+  /** The target of the fault. It is absent if the faults take no target. */
+  readonly target?: string | undefined
+  /** The machine at the other end of the link. If it is absent, the fault affects the links to all other machines. */
+  readonly other?: string | undefined
+}
+
+/**
+ * The faults for a user's system. The catalogue describes them in terms of a cluster, so cluster-specific options and
+ * words are removed.
+ */
+const systemFaults = faultNames.map((action): FaultKind => {
+  const { options, summary, ...kind } = faultKindOf({ action })
+  const applicable = Object.entries(options).filter(([field]) => field !== 'container')
+  return {
+    ...kind,
+    options: Object.fromEntries(applicable),
+    summary: summary.replace(' or kubelet', '').replace('store member', 'machine')
+  }
+})
+
+export function FaultForm(props: FaultFormProps) {
+  const kinds = props.dashboard.source.isSystem === true ? systemFaults : faultsFor(props.victim)
+  const [name, setName] = useState('')
+  const kind = kinds.find(candidate => candidate.name === name) ?? kinds[0]
+  if (kind === undefined || props.dashboard.source.perform === undefined) return null
+  return (
+    <details class="more-faults">
+      <summary>{props.victim === 'pod' ? 'Inject a fault' : props.victim === 'api' ? 'API faults' : 'More faults'}</summary>
+      {kinds.length > 1 && (
+        <select aria-label="Fault type" value={kind.name} onChange={event => setName(event.currentTarget.value)}>
+          {kinds.map(candidate => (
+            <option key={candidate.name}>{candidate.name}</option>
+          ))}
+        </select>
+      )}
+      <FaultOptionsForm key={kind.name} {...props} kind={kind} />
+    </details>
+  )
+}
+
+interface FormProps extends Omit<FaultFormProps, 'victim'> {
+  readonly kind: FaultKind
+  readonly victim?: FaultTargetKind
+  /** Returns suggested targets. If it is provided, the user types the targets and each field displays its help text. */
+  readonly suggest?: () => readonly string[]
+}
+
+export function FaultOptionsForm({ dashboard, victim, target, other, kind, suggest }: FormProps) {
+  const isFull = suggest !== undefined
+  // Random selection makes no sense for a single target, and a pod's power cannot be cut.
+  const hiddenFields = isFull ? [] : target === undefined ? ['pick'] : ['pick', 'seed', ...(victim === 'pod' ? ['power'] : [])]
+  const options = Object.entries(faultOptionsOf(kind)).flatMap(([field, option]) => (hiddenFields.includes(field) ? [] : [option]))
+  const fixedTargets = [target, kind.targetType === 'link' ? other : undefined].filter(name => name !== undefined)
+  const submit = (form: HTMLFormElement): void => {
+    const data = new FormData(form)
+    const provided = options.flatMap(({ flag, type }) => (data.get(flag) ? [[camelCase(flag), type === 'flag' || data.get(flag)]] : []))
+    const args = data.getAll('word').map(arg => String(arg).trim())
+    const action = readAction({ action: kind.name, targets: [...fixedTargets, ...args.filter(Boolean)], ...Object.fromEntries(provided) })
+    if (typeof action === 'string') dashboard.notice.value = { text: action, isError: true }
+    else void dashboard.perform(action)
+  }
+  return (
+    <form
+      onSubmit={event => {
+        event.preventDefault()
+        submit(event.currentTarget)
+      }}
+    >
+      <p class="soft">
+        {kind.summary}
+        {kind.targetType === 'link' && !isFull && `: ${target} and ${other ?? 'all others'}`}
+      </p>
+      {isFull && <Targets kind={kind} suggest={suggest} />}
+      {kind.extraArgument !== undefined && <Choices name="word" label={kind.extraArgument.name} choices={kind.extraArgument.choices} />}
+      {options.map(option => (
+        <Field key={option.flag} option={option} isExplained={isFull} />
+      ))}
+      <p>
+        <button type="submit" class="harm">
+          Inject
+        </button>{' '}
+        {!isFull && (
+          <button type="button" onClick={() => dashboard.perform({ action: 'heal', targets: target === undefined ? [] : [target] })}>
+            Heal
+          </button>
+        )}
+      </p>
+    </form>
+  )
+}
+
+function Targets({ kind, suggest }: { readonly kind: FaultKind; readonly suggest: () => readonly string[] }) {
+  const [names, setNames] = useState(suggest)
+  const slots = targetParametersOf(kind).filter(({ choices }) => choices === undefined)
+  return (
+    <>
+      {slots.map(({ name, help, isRequired }) => (
+        <label key={name}>
+          {name}
+          <input name="word" list="targets" autocomplete="off" required={isRequired} onFocus={() => setNames(suggest())} />
+          <span class="soft">{help}</span>
+        </label>
+      ))}
+      <datalist id="targets">
+        {names.map(name => (
+          <option key={name} value={name} />
+        ))}
+      </datalist>
+    </>
+  )
+}
+
+const examples: Partial<Record<FaultOption['type'], string>> = { duration: 'such as 10s', share: 'such as 10%' }
+
+function Field({ option, isExplained }: { readonly option: FaultOption; readonly isExplained: boolean }) {
+  const { flag, type, help, isRequired } = option
+  const hint = isExplained && <span class="soft">{help}</span>
+  if (option.type === 'choice')
+    return <Choices name={flag} label={flag} choices={[...(option.default ? [] : ['']), ...option.choices]} hint={hint} />
+  const defaultValue = defaultOf(option)
+  const placeholder = defaultValue === undefined ? examples[type] : formatOption(option, defaultValue)
+  return (
+    <label title={isExplained ? undefined : help}>
+      {flag}
+      <input name={flag} {...(type === 'flag' ? { type: 'checkbox' } : { placeholder, required: isRequired })} />
+      {hint}
+    </label>
+  )
+}
+
+interface ChoicesProps {
+  readonly name: string
+  readonly label: string
+  readonly choices: readonly string[]
+  readonly hint?: ComponentChildren
+}
+
+function Choices({ name, label, choices, hint }: ChoicesProps) {
+  return (
+    <label>
+      {label}
+      <select name={name}>
+        {choices.map(choice => (
+          <option key={choice}>{choice}</option>
+        ))}
+      </select>
+      {hint}
+    </label>
+  )
+}

@@ -1,0 +1,151 @@
+// The timeline: the whole recording, with marks for important events and a handle for the displayed time.
+
+import { useMemo, useRef, useState } from 'preact/hooks'
+import { abbreviateLongWords, formatDurationUs } from '../../../observability/history/story/index.js'
+import { markPaths, snapToMark, type TimeWindow, windowContaining } from '../views/index.js'
+import type { DashboardState } from './dashboard-state.js'
+import { formatDisplayTime } from './format-time.js'
+import { LazyProbeCalls } from './lazy-probe-calls.js'
+import { useThrottled } from './throttled-signal.js'
+
+const minuteUs = 60_000_000
+const lengths: readonly (readonly [us: number, label: string])[] = [
+  [Number.POSITIVE_INFINITY, 'all'],
+  [10 * minuteUs, '10 min'],
+  [minuteUs, '1 min'],
+  [minuteUs / 6, '10 s'],
+  [minuteUs / 60, '1 s']
+]
+
+const snapPixels = 4
+const tooltipLinesMax = 6
+
+export function Timeline({ dashboard }: { readonly dashboard: DashboardState }) {
+  const [lengthUs, setLength] = useState(Number.POSITIVE_INFINITY)
+  const previousRange = useRef<TimeWindow | undefined>(undefined)
+  dashboard.historyVersion.value // Subscribe to changes, because the recording can grow while the displayed time stays the same.
+  const us = dashboard.displayedUs.value
+  const recorded = { fromUs: dashboard.history.sinceUs, toUs: Math.max(dashboard.history.untilUs, dashboard.history.sinceUs + 1) }
+  const visibleRange = windowContaining(lengthUs, us, recorded, previousRange.current)
+  previousRange.current = visibleRange
+  const percentAt = (at: number): string =>
+    `${Math.max(0, Math.min(1, (at - visibleRange.fromUs) / (visibleRange.toUs - visibleRange.fromUs))) * 100}%`
+  const step = (event: KeyboardEvent): void => {
+    const direction = { ArrowLeft: -1, ArrowDown: -1, ArrowRight: 1, ArrowUp: 1 }[event.key]
+    if (direction === undefined || event.shiftKey) return
+    event.preventDefault()
+    dashboard.step(direction as 1 | -1)
+  }
+  return (
+    <section class="time-line" aria-label="Time" style={{ '--from': percentAt(us - dashboard.spanUs.value), '--at': percentAt(us) }}>
+      <button type="button" title="Previous event (←)" aria-label="Previous event" onClick={() => dashboard.step(-1)}>
+        ‹
+      </button>
+      <div class="strip">
+        <Marks dashboard={dashboard} visibleRange={visibleRange} />
+        <input
+          type="range"
+          aria-label="Displayed time"
+          aria-valuetext={formatDisplayTime(us)}
+          min={visibleRange.fromUs}
+          max={visibleRange.toUs}
+          value={us}
+          onKeyDown={step}
+          onMouseMove={event => {
+            const { offsetX, currentTarget } = event
+            const at = visibleRange.fromUs + (offsetX / currentTarget.clientWidth) * (visibleRange.toUs - visibleRange.fromUs)
+            currentTarget.title = tooltipAt(
+              dashboard,
+              at,
+              (snapPixels / currentTarget.clientWidth) * (visibleRange.toUs - visibleRange.fromUs)
+            )
+          }}
+          onInput={({ currentTarget: { value, clientWidth } }) =>
+            dashboard.seekTo(
+              snapToMark(dashboard.story.sentences(), Number(value), (snapPixels / clientWidth) * (visibleRange.toUs - visibleRange.fromUs))
+            )
+          }
+        />
+      </div>
+      <button type="button" title="Next event (→)" aria-label="Next event" onClick={() => dashboard.step(1)}>
+        ›
+      </button>
+      <PlaybackStatus dashboard={dashboard} />
+      <RangeSelector lengthUs={lengthUs} recordedUs={recorded.toUs - recorded.fromUs} choose={setLength} />
+      {dashboard.history.calls.length > 0 && <LazyProbeCalls dashboard={dashboard} visibleRange={visibleRange} />}
+    </section>
+  )
+}
+
+interface RangeSelectorProps {
+  readonly lengthUs: number
+  readonly recordedUs: number
+  readonly choose: (lengthUs: number) => void
+}
+
+/** Selects how much time the timeline covers. It is hidden while the recording is too short to offer a choice. */
+function RangeSelector({ lengthUs, recordedUs, choose }: RangeSelectorProps) {
+  const shorter = lengths.filter(([length]) => length === Number.POSITIVE_INFINITY || length < recordedUs)
+  if (shorter.length < 2) return null
+  return (
+    <select aria-label="Timeline range" value={String(lengthUs)} onChange={event => choose(Number(event.currentTarget.value))}>
+      {shorter.map(([length, label]) => (
+        <option key={label} value={String(length)}>
+          {label}
+        </option>
+      ))}
+    </select>
+  )
+}
+
+/** Returns the tooltip that lists the events near the pointer. */
+function tooltipAt(dashboard: DashboardState, us: number, withinUs: number): string {
+  const near = dashboard.story.sentences().filter(({ atUs, tone }) => Math.abs(atUs - us) <= withinUs && tone !== 'soft')
+  return near
+    .slice(0, tooltipLinesMax)
+    .map(({ atUs, text }) => `${formatDisplayTime(atUs)}  ${abbreviateLongWords(text)}`)
+    .join('\n')
+}
+
+function PlaybackStatus({ dashboard }: { readonly dashboard: DashboardState }) {
+  const heldUs = dashboard.playheadUs.value
+  const { kind, timeControl } = dashboard.source
+  if (heldUs === undefined && kind === 'live' && !dashboard.hasEnded.value) return <LagStatus lagMs={dashboard.lagMs.value} />
+  if (heldUs === undefined || heldUs >= (dashboard.furthestDisplayedUs.value ?? Number.POSITIVE_INFINITY))
+    return <p class="where soft">{dashboard.hasEnded.value ? `ended after ${formatDurationUs(dashboard.displayedUs.value)}` : 'now'}</p>
+  return (
+    <p class="where">
+      <button type="button" class="back" title="End" onClick={() => dashboard.follow()}>
+        {dashboard.hasEnded.value ? 'Go to the end' : 'Back to now'}
+      </button>
+      <span class="soft">
+        {formatDurationUs((dashboard.furthestDisplayedUs.value ?? dashboard.history.untilUs) - heldUs)} earlier
+        {timeControl !== undefined && <span class="hint">. Your next action continues the run from here.</span>}
+      </span>
+    </p>
+  )
+}
+
+function LagStatus({ lagMs }: { readonly lagMs: number | undefined }) {
+  if (lagMs === undefined || lagMs === 0) return <p class="where soft">{lagMs === 0 ? 'live' : 'loading'}</p>
+  return (
+    <p class="where lagging" title="The cluster may have changed since this state was recorded">
+      {formatDurationUs(lagMs * 1000)} behind
+    </p>
+  )
+}
+
+function Marks({ dashboard, visibleRange }: { readonly dashboard: DashboardState; readonly visibleRange: TimeWindow }) {
+  const sentences = useThrottled(
+    () => dashboard.historyVersion.value,
+    () => dashboard.story.sentences()
+  ).value
+  const marks = useMemo(() => markPaths(sentences, visibleRange), [sentences, visibleRange.fromUs, visibleRange.toUs])
+  return (
+    <svg viewBox="0 0 1 1" preserveAspectRatio="none" aria-hidden="true">
+      {Object.entries(marks).map(([name, path]) => (
+        <path key={name} class={name} d={path} />
+      ))}
+    </svg>
+  )
+}

@@ -1,0 +1,96 @@
+// A source supplies the dashboard's records: a simulation in the tab, a running cluster or a file. The views work with all three.
+
+import type { FaultList } from '../../../faults/index.js'
+import type { Story } from '../../../observability/history/story/index.js'
+import type { ActorInspection } from '../../../runtime/actor/index.js'
+import type { TraceRecord } from '../../../runtime/trace/index.js'
+import type { Action } from '../actions/index.js'
+import type { Replicas } from '../playground/index.js'
+
+export interface DashboardSource {
+  readonly kind: 'playground' | 'live' | 'file'
+  /** Whether the source is a user's system of actors instead of a Kubernetes cluster. */
+  readonly isSystem?: boolean
+  /** A short description of the source for the header. */
+  readonly title: string
+  /**
+   * The start time in milliseconds since 1970, available once the first records arrive. If it is set, times are
+   * displayed as times of day.
+   */
+  readonly startedMs?: number | undefined
+  start(listener: SourceListener): void
+  /** Stops the source's workers and connections when it is no longer displayed. */
+  stop?(): void
+  /**
+   * Performs an action and resolves to a sentence that describes the result, or rejects with the reason for a failure.
+   * A file source does not have this.
+   */
+  readonly perform?: (action: Action) => Promise<string>
+  /**
+   * Returns the current faults and the time on the clock that they use, or rejects with the reason for a failure. A
+   * file source does not have this.
+   */
+  faults?(): Promise<FaultsSnapshot>
+  /**
+   * Returns what an actor is doing now, or undefined if it is not running or its thread does not respond. It rejects with
+   * the reason for a failure. A file source does not have this.
+   */
+  inspect?(address: string): Promise<ActorInspection | undefined>
+  /** Only the playground's cluster has this. */
+  readonly controlPlane?: ControlPlaneChoice | undefined
+  /** This is absent if the dashboard cannot control the source's time. */
+  readonly timeControl?: TimeControl
+  /** The initial view and the initial time span of the diagrams, for example from the URL. */
+  readonly view?: string | undefined
+  readonly spanUs?: number | undefined
+  /** The time to display once all records have been delivered. */
+  readonly atUs?: number | undefined
+  /** Returns the URL fragment that restores this source at the given time, or undefined if there is none. */
+  linkTo?(us: number, spanUs: number, view: string): string | undefined
+}
+
+export interface ControlPlaneChoice {
+  readonly replicas: Replicas
+  /** Returns the URL fragment of a new run with the same seed. */
+  linkWith(replicas: Replicas): string | undefined
+}
+
+export interface FaultsSnapshot {
+  readonly list: FaultList
+  readonly nowMs: number
+}
+
+export interface SourceListener {
+  records(records: readonly TraceRecord[]): void
+  /** Reports that the source has advanced to the given time, even if there are no new records. */
+  reached(us: number): void
+  /** Reports that the source continues from an earlier time. All records after that time must be discarded. */
+  rewound(us: number): void
+  /** Reports that a snapshot of the given time follows, which replaces all earlier records. */
+  restarted(us: number): void
+  /** Reports that the past has been loaded. The story contains both the past and all records received since. */
+  backfilled(story: Story): void
+  /**
+   * Reports how far the records lag behind the cluster. The value is 0 if the lag is not noticeable, and undefined
+   * while the present is still loading.
+   */
+  lagChanged(ms: number | undefined): void
+  /** Reports that the source changed its speed by itself. */
+  speedChanged(speed: number): void
+  /** Reports a status message, for example about a slow operation or an interruption. An empty string clears it. */
+  statusChanged(text: string): void
+  /** Reports that no more records will come. The reason is empty if the source ended normally. */
+  ended(reason: string): void
+}
+
+/** Controls the time of a simulated cluster. */
+export interface TimeControl {
+  /** Whether all records up to the time in the link have been delivered. */
+  readonly hasReachedLinkTime: boolean
+  /** Sets the speed as a multiple of real time. For example, 0.05 is slow motion and 0 pauses. */
+  setSpeed(speed: number): void
+  /** Runs up to the given time as fast as possible, delivers the records and pauses. It never rewinds. */
+  playUntil(us: number): void
+  /** Restores the state at the given time and continues from there. Later actions are discarded. */
+  continueFrom(us: number): void
+}

@@ -1,0 +1,131 @@
+// Reads any source of manifests (docs/reference/manifests.md). It needs no cluster, so a bad file is reported before one starts.
+//
+// A reader reads each source once, so all clusters of a run get the same objects, even from a pipe.
+
+import { existsSync } from 'node:fs'
+import { basename, dirname, resolve } from 'node:path'
+import { firstNames } from '../../../runtime/std/index.js'
+import { type Manifest, type ObjectLimit, TooManyObjectsError } from '../index.js'
+import {
+  describeSource,
+  findKustomization,
+  isChart,
+  isFolder,
+  isKustomization,
+  manifestPathsIn,
+  parseWithCache,
+  readText,
+  subfoldersOf
+} from './files.js'
+import { buildKustomization } from './kustomize/build.js'
+import { type BuildContext, type Tolerance, tolerances } from './kustomize/context.js'
+import { withOrigins } from './kustomize/origins.js'
+import { type ChartOptions, findTool, renderChart, renderKustomization } from './renderers.js'
+
+export interface ReaderOptions extends ChartOptions {
+  /** Receives each renderer's command line before it runs. */
+  readonly onCommand?: (command: string) => void
+  /** Receives each difference from kustomize's result that was tolerated. By default, it becomes a warning of the process. */
+  readonly onNotice?: (text: string) => void
+}
+
+export interface ReadOptions {
+  /** The source's objects are added to this limit, and reading stops as soon as it is passed. */
+  readonly limit?: ObjectLimit | undefined
+  /** Takes the place of the reader's version. */
+  readonly kubernetesVersion?: string | undefined
+}
+
+const depthMax = 8
+
+export class ManifestReader {
+  readonly #options: ReaderOptions
+  readonly #results = new Map<string, readonly Manifest[]>()
+  readonly #notices = new Set<string>()
+  #hasRenderedChart = false
+
+  constructor(options: ReaderOptions = {}) {
+    this.#options = options
+  }
+
+  /** Returns a copy that the caller may change. It is empty if the source has no objects. */
+  read(source: string, tolerance: Tolerance = 'none', options: ReadOptions = {}): Manifest[] {
+    return structuredClone([...this.#read(source, tolerance, depthMax, options)])
+  }
+
+  /** Reads what it can of a source that the user did not name. It may be missing, or be a template. */
+  tryRead(source: string): Manifest[] {
+    try {
+      return existsSync(source) ? this.read(source, 'missing-files') : []
+    } catch (error) {
+      this.#notify(`Skipped: ${(error as Error).message}.`)
+      return []
+    }
+  }
+
+  /** Call this after the last read. */
+  rejectUnusedValues(): void {
+    if (this.#options.values?.length && !this.#hasRenderedChart)
+      throw new Error('values only apply to a Helm chart: pass the folder that has its Chart.yaml')
+  }
+
+  #read(path: string, tolerance: Tolerance, depthLeft: number, options: ReadOptions = {}): readonly Manifest[] {
+    const { limit, kubernetesVersion = this.#options.kubernetesVersion } = options
+    if (path !== '-' && !existsSync(path)) throw new Error(`${path} not found in ${process.cwd()}`)
+    const kustomization = isFolder(path) ? findKustomization(path) : isKustomization(path) ? path : undefined
+    if (kustomization !== undefined)
+      return this.#once(`${resolve(kustomization)} ${tolerance}`, limit, () => this.#kustomize(kustomization, tolerance, depthLeft, limit))
+    if (isChart(path)) return this.#once(`${path} ${kubernetesVersion}`, limit, () => this.#renderChart(path, { kubernetesVersion, limit }))
+    if (!isFolder(path)) return this.#once(path, limit, () => parseWithCache(readText(path), describeSource(path), limit))
+    const files = manifestPathsIn(path)
+    const children = files.length > 0 || depthLeft <= 0 ? files : subfoldersOf(path)
+    const variants =
+      tolerance === 'none' && files.length === 0 ? children.flatMap(child => [child, ...subfoldersOf(child)]).filter(findKustomization) : []
+    if (variants.length > 1) throw new Error(`${path} has several kustomizations: choose from ${firstNames(variants, 5)}`)
+    return children.flatMap(child => this.#read(child, tolerance, depthLeft - 1, options))
+  }
+
+  #once(key: string, limit: ObjectLimit | undefined, read: () => readonly Manifest[]): readonly Manifest[] {
+    const manifests = this.#results.get(key) ?? read()
+    this.#results.set(key, manifests)
+    limit?.add(manifests)
+    return manifests
+  }
+
+  #notify(text: string): void {
+    const { onNotice = (warning: string) => process.emitWarning(warning, 'KabukiWarning') } = this.#options
+    if (!this.#notices.has(text)) onNotice(text)
+    this.#notices.add(text)
+  }
+
+  #renderChart(path: string, options: ReadOptions): readonly Manifest[] {
+    this.#hasRenderedChart = true
+    const chart = basename(path) === 'Chart.yaml' ? dirname(path) : path
+    return renderChart(chart, { ...this.#options, ...options }, command => this.#options.onCommand?.(command))
+  }
+
+  #kustomize(file: string, tolerance: Tolerance, depthLeft: number, limit: ObjectLimit | undefined): readonly Manifest[] {
+    if (depthLeft <= 0) throw new Error(`${dirname(file)}: kustomizations are nested too deeply`)
+    let failure: Error | undefined
+    const context: BuildContext = {
+      readPlain: path => this.#read(path, tolerance, depthLeft - 1),
+      report: (needed, problem) => {
+        if (tolerances.indexOf(tolerance) < tolerances.indexOf(needed)) throw failure ?? new Error(problem)
+        this.#notify(`${needed === 'layout' ? 'Unlike kustomize' : 'Skipped'}: ${problem}.`)
+      }
+    }
+    if (findTool('kubectl') !== undefined)
+      try {
+        const rendered = renderKustomization(dirname(file), command => this.#options.onCommand?.(command), limit)
+        // The steps of `explore` follow the order in which the files are listed, whereas kustomize sorts by kind.
+        return withOrigins(rendered, file, tolerance !== 'none')
+      } catch (error) {
+        if (error instanceof TooManyObjectsError) throw error
+        failure = error as Error
+      }
+    // This also runs after a failure that cannot be tolerated, because it names the line of a mistake in a file.
+    const manifests = buildKustomization(file, context)
+    if (failure !== undefined) context.report('layout', `kabuki built ${file} itself, because ${failure.message}`)
+    return manifests
+  }
+}

@@ -1,0 +1,38 @@
+// A simulated cluster that keeps its history, and answers as `kabuki why` does.
+
+import { explain, findSubject, formatExplanation, History } from '../../../lib/observability/history/why/index.js'
+import { Cluster } from '../../failures/simulated-cluster.js'
+
+export class ExplainedCluster extends Cluster {
+  readonly records
+
+  constructor(cluster: object, seed = 1) {
+    const records: any[] = []
+    super(cluster, seed, record => records.push(record))
+    this.records = records
+  }
+
+  get components() {
+    return this.host.cluster
+      .parts()
+      .filter(({ state }) => state !== 'not started')
+      .map(({ address, role, state, leads, manager }) => ({
+        address,
+        actor: manager ? 'controller' : role,
+        state,
+        isLeader: leads === true
+      }))
+  }
+
+  why(target: string, namespace?: string) {
+    const history = new History(this.records)
+    const subject = findSubject(history, target, namespace)
+    if (!subject.ok) throw new Error(subject.error)
+    const explanation = explain(history, subject.object, {
+      components: this.components as never,
+      nowMs: this.world.cluster.readAt(this.world.timeline.nowUs),
+      cachesOf: address => this.world.threadOf(address)?.dispatcher?.inspect(address)?.caches
+    })
+    return { ...explanation, text: formatExplanation(explanation) }
+  }
+}
