@@ -42,7 +42,7 @@ const lazyImports: readonly (readonly [RegExp, keyof typeof lazyModules])[] = [
   [/^\.\/scrape-targets\.js$/, 'scrape-targets']
 ]
 
-const portLoader = /^( *'?([\w-]+)'?: .*?)async \(\) => \(await import\('[^']+'\)\)\.\w+(?:\(\))?/gm
+const portLoader = /^( *'?([\w-]+)'?: (?:\w+\(\s*)?)async \(\) => \(await import\('[^']+'\)\)\.\w+(?:\(\))?/gm
 
 /** A bundle names its actors in a query, as in `io-port-adapters.ts?store,apiserver`, to include their I/O ports. */
 export const lazyModulesPlugin: Plugin = {
@@ -53,8 +53,7 @@ export const lazyModulesPlugin: Plugin = {
       const usedPorts = new Set(actors.flatMap(({ ports = [] }) => ports.map(({ name }) => name)))
       const text = readFileSync(path, 'utf8')
       const unmatched = /^.*await import\(.*$/m.exec(text.replace(portLoader, ''))
-      if (unmatched !== null)
-        throw new Error(`every thread would hold this port; write it in one line, as the others are: ${unmatched[0].trim()}`)
+      if (unmatched !== null) throw new Error(`every thread would hold this port; write it as the others are: ${unmatched[0].trim()}`)
       const contents = text.replace(portLoader, (line: string, before: string, kind: string) =>
         usedPorts.has(kind) ? line : `${before}async () => (await import('./io-port-adapters.js')).ports['${kind}']()`
       )

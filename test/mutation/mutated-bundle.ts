@@ -15,13 +15,17 @@ type SourceChange = Pick<Mutation, 'file' | 'replace'>
 export const changedFilesOf = ({ file, replace }: SourceChange): ReadonlySet<string> =>
   new Set(replace.map(([, , otherFile]) => otherFile ?? file))
 
+/** Matches a piece of code however the formatter has broken its lines. */
+const patternOf = (code: string): RegExp =>
+  new RegExp([...code.replace(/\s/g, '')].map(character => character.replace(/\W/, '\\$&')).join('\\s*'), 'g')
+
 /** Returns the file's text with the mutation applied. Throws unless each text to replace occurs exactly once. */
 export function applyMutation(text: string, path: string, { file, replace }: SourceChange): string {
   const replacements = replace.filter(([, , otherFile]) => (otherFile ?? file) === path)
   return replacements.reduce((before, [from, to]) => {
-    const occurrences = before.split(from).length - 1
+    const occurrences = before.match(patternOf(from))?.length ?? 0
     if (occurrences !== 1) throw new Error(`${path} has this ${occurrences} times, and must have it once:\n${from}`)
-    return before.replace(from, () => to)
+    return before.replace(patternOf(from), () => to)
   }, text)
 }
 

@@ -60,6 +60,7 @@ t.test('the text that each mutation replaces occurs exactly once in the source',
     'a mutation whose text is missing from the source throws'
   )
   t.throws(() => applyMutation('old, old', 'a', change), { message: /has this 2 times/ })
+  t.equal(applyMutation('f(\n  a\n)', 'a', { ...change, replace: [['f(a)', 'b']] }), 'b')
   t.equal(applyMutation('an old $&', 'a', { ...change, replace: [['old', '$&']] }), 'an $& $&')
 })
 

@@ -1,7 +1,7 @@
 // A cluster with observers in it. The pods `victim` and `neighbour` run on worker-1, and `peer` runs on worker-2. The test itself observes
 // as `host`, and reads `status` from the API. Each observer reports values under keys:
 //
-//   service, direct, ingress   a call between `victim` and `peer`: through a Service, to the pod's address, or through an Ingress
+//   service, direct, ingress   a call between `victim` and `peer`: by Service, by address, or by Ingress
 //   neighbour, host, nodePort  a call to the neighbour's Service, to a server on the host, or to the victim's NodePort
 //   api, udp                   a write to the API; ten datagrams that the peer echoes
 //   time, timer                the error of the clock in seconds; a timer of half an hour

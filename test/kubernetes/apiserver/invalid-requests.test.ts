@@ -2,7 +2,8 @@
 // syntax is:
 //
 //     POST /path {a: b}            the body is YAML; `PATCH merge /path …` selects the patch type
-//       422 Invalid jobs.batch/a   the status, reason and object, then the message or causes; a success has only its status
+//       422 Invalid jobs.batch/a   the status, reason and object, then the message or causes
+//       200                        a success has only its status
 //
 // `KABUKI_RECORD=http://127.0.0.1:8001` records upstream's responses through a `kubectl proxy` to a fresh
 // kube-apiserver. `KABUKI_RECORD=1` records kabuki's, so that you can review the diff.

@@ -20,8 +20,8 @@ const collect = (stream, bytesMax, done) => {
   stream.on('data', chunk => (bytes = Buffer.concat([bytes, chunk])).length >= bytesMax && done(bytes.subarray(0, bytesMax)))
   return stream.on('end', () => done(bytes))
 }
-// Connection tracking sends a reused source port to its earlier endpoint for two minutes, so one experiment's fault could fail the calls
-// of the next. Ports follow the clock instead, and repeat after four minutes.
+// Connection tracking sends a reused source port to its earlier endpoint for two minutes, so one experiment's fault
+// could fail the calls of the next. Ports follow the clock instead, and repeat after four minutes.
 let tick = 0
 const nextPort = () => 1024 + ((tick = Math.max(tick + 1, Math.floor(Date.now() / 4))) % 60000)
 const connect = (host, port, done) => net.connect({ host, port, localPort: nextPort() }, done)

@@ -67,8 +67,16 @@ function Lines({ lines, empty, resetBy }: { readonly lines: readonly LogLine[]; 
   }, [])
   return (
     <div class="console-body">
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: keys scroll it. */}
-      <div class="console-log" role="log" aria-live="off" aria-label="Lines" tabIndex={0} ref={box} onScroll={handleScroll}>
+      <div
+        class="console-log"
+        role="log"
+        aria-live="off"
+        aria-label="Lines"
+        // biome-ignore lint/a11y/noNoninteractiveTabindex: keys scroll it.
+        tabIndex={0}
+        ref={box}
+        onScroll={handleScroll}
+      >
         {displayed.current.map(({ id, time, text }) => (
           <div key={id} class={time === '' ? 'console-note' : undefined}>
             {text}
