@@ -38,9 +38,18 @@ t.test('a folder or an import makes a file slow', async t => {
   t.notOk(isSlow('journeys/lose-a-leader-and-a-node.test.js'))
 })
 
+const foldersIn = (parent: string): string[] =>
+  readdirSync(parent, { withFileTypes: true })
+    .filter(entry => entry.isDirectory())
+    .map(({ name }) => `${parent}/${name}`)
+
 t.test('every folder of lib has quick tests', async t => {
   const quick = findTestFiles().filter(file => !isSlow(file) && !hasOnlyLongTests(file))
-  const folders = readdirSync('lib', { withFileTypes: true }).filter(entry => entry.isDirectory())
+  const folders = ['lib', 'lib/tools', 'lib/hosts', 'lib/observability'].flatMap(foldersIn)
   t.ok(folders.length > 10)
-  for (const { name } of folders) t.not(selectFiles(quick, `lib/${name}/`).length, 0, name)
+  for (const folder of folders) t.not(selectFiles(quick, `${folder}/`).length, 0, folder)
+})
+
+t.test('the top of lib has at most ten folders', async t => {
+  t.ok(foldersIn('lib').length <= 10, 'put a new folder into the group that it belongs to')
 })
