@@ -186,7 +186,11 @@ function* inspect(host: ExperimentHost, client: ExperimentApiClient, inspection:
   const policies = yield* readBack<NetworkPolicy>(client, manifests.filter(isNetworkPolicy))
   const check = { host, ledger, warnings: inspection.warnings, backends, pods, policies }
   const routes = yield* checkRoutes(check, yield* readBack<Ingress>(client, manifests.filter(isIngress)))
-  const inputs = { configMaps: yield* client.listAll<ConfigMap>('configmaps'), secrets: yield* client.listAll<Secret>('secrets') }
+  const inputs = {
+    configMaps: yield* client.listAll<ConfigMap>('configmaps'),
+    secrets: yield* client.listAll<Secret>('secrets'),
+    isSimulated: ({ image = '' }) => host.name === 'simulator' || inspection.setup.simulatedImages.includes(image)
+  }
   yield* checkDependencies(
     check,
     inputs,

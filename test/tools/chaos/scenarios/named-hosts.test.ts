@@ -1,7 +1,7 @@
 // Tests which hosts are read from a container, which Service each one means, and which request matches an Ingress's route.
 
 import t from 'tap'
-import { classifyHost } from '../../../../lib/tools/chaos/scenarios/accounting/host-classes.js'
+import { findNamedService } from '../../../../lib/tools/chaos/scenarios/accounting/host-classes.js'
 import { routesOf } from '../../../../lib/tools/chaos/scenarios/accounting/ingress-routes.js'
 import { findNamedHosts } from '../../../../lib/tools/chaos/scenarios/accounting/named-hosts.js'
 
@@ -21,6 +21,7 @@ t.test('variables name hosts in URLs, with ports, and where their name says so',
     [{ PEER: 'db.shop.svc.cluster.local' }, ['db.shop.svc.cluster.local:?']],
     [{ DB_HOST: 'DB', API: 'HTTP://Api', CART: 'Cart:7070' }, ['db:?', 'api:80', 'cart:7070']],
     [{ ECHO: 'tcp://echo:7' }, ['echo:7']],
+    [{ IMAGE_SERVICE_URL: 'http://images', ALLOWED_HOSTS: 'shop' }, ['images:80', 'shop:?']],
     [{ SERVICE_NAME: 'cart', DB_USER: 'db' }, []],
     [{ SIDECAR_IMAGE: 'node:22', BASE: 'redis:7', OTHER: 'team/node:22' }, []],
     [{ NO_PROXY: 'db.shop.svc', LISTEN_ADDR: '0.0.0.0:80' }, []]
@@ -42,30 +43,32 @@ t.test('commands and probes name hosts, unless a shell completes the name', asyn
     t.strictSame(hostsIn({}, { command: ['sh', '-c', line] }), expected, line)
   t.strictSame(hostsIn({}, { args: [`${'echo; '.repeat(10_000)}nc db 5432`] }), ['db:5432'], 'a long script is read to its end')
   t.strictSame(hostsIn({}, { readinessProbe: { exec: { command: ['nc', '-z', 'db', '5432'] } } }), ['db:5432'])
+  t.strictSame(hostsIn({}, { lifecycle: { preStop: { exec: { command: ['curl', 'http://registry'] } } } }), ['registry:80'])
+  t.strictSame(hostsIn({}, { args: ['--image-service=http://images', '--image=node:22'] }), ['images:80'])
+  t.strictSame(hostsIn({ PEER: 'db' }, { command: ['sh', '-c', 'nc -z $PEER 5432'] }), ['db:5432'], 'a shell expands a known variable')
 })
 
-t.test('a host means a Service of the manifests, may mean one, or is outside them', async t => {
+t.test('a host means a Service of the manifests only if it has the name of that Service', async t => {
   const service = (name, namespace, clusterIP = '10.0.0.1') => ({ metadata: { name, namespace }, spec: { clusterIP } })
   const services = [service('payments', 'shop'), service('peers', 'shop', 'None'), service('db', 'data'), service('grafana', 'default')]
   for (const [host, expected] of [
-    ['payments', 'service payments'],
-    ['payments.shop.svc.cluster.local.', 'service payments'],
-    ['payments.shop.cluster.local', 'service payments'],
-    ['db.data', 'service db'],
-    ['db', 'service db'],
-    ['web-0.peers', 'service peers'],
-    ['web-0.peers.shop.svc', 'service peers'],
-    ['paymnts', 'doubtful payments'],
-    ['grafana', 'doubtful grafana'],
-    ['grafana.monitoring.svc', 'doubtful grafana'],
-    ['grafana.com', 'other'],
-    ['db.other.svc', 'other'],
-    ['payments.example.com', 'other'],
-    ['kubernetes.default.svc', 'own']
-  ]) {
-    const found = classifyHost(host, 'shop', services)
-    t.equal([found.is, found.service?.metadata.name].filter(Boolean).join(' '), expected, host)
-  }
+    ['payments', 'payments'],
+    ['payments.shop.svc.cluster.local.', 'payments'],
+    ['payments.shop.cluster.local', 'payments'],
+    ['db.data', 'db'],
+    ['db', 'db'],
+    ['web-0.peers', 'peers'],
+    ['web-0.peers.shop.svc', 'peers'],
+    ['paymnts', undefined],
+    ['payments-0', undefined],
+    ['grafana', undefined],
+    ['grafana.monitoring.svc', undefined],
+    ['grafana.com', undefined],
+    ['db.other.svc', undefined],
+    ['payments.example.com', undefined],
+    ['kubernetes.default.svc', undefined]
+  ])
+    t.equal(findNamedService(host, 'shop', services)?.metadata.name, expected, host)
 })
 
 t.test('each route gets a request that matches it', async t => {

@@ -77,9 +77,11 @@ t.test('each Service that a pod names is called from that pod', async t => {
     'unreachable-dependency:deployment/stranger:service/db',
     'unreachable-dependency:deployment/walled:dns',
     'unreachable-dependency:deployment/wrong-name:service/web',
-    'unreachable-dependency:deployment/wrong-port:service/web',
-    'untested:deployment/ranged:service/web'
+    'unreachable-dependency:deployment/wrong-port:service/web'
   ])
+  for (const { id, title } of report.findings) t.match(title, /rests on a guess/, id)
+  t.notMatch(JSON.stringify(report.findings), /Allow /, 'no finding advises opening a policy')
+  t.match(report.warnings.join('\n'), /deployment\/ranged names service\/web .* not tested\. An ipBlock/)
   t.match(report.assumptions.join('\n'), /A pod needs each Service/)
   t.match(report.warnings.join('\n'), /hosts that were not called: api\.example\.com\.$/m)
   t.notMatch(JSON.stringify(report), /hunter/, 'no part of a Secret is printed')
@@ -115,4 +117,42 @@ t.test('a policy that admits only one pod of a StatefulSet is a finding', async 
   const report = await run(t, ...app('db'), queue, policy('db', { ingress: [{ from: [lastPod] }] }))
   t.strictSame(idsOf(report), ['unreachable-dependency:statefulset/queue:service/db'])
   t.equal(report.findings.length, 1)
+})
+
+t.test('a name that may not be a dependency is listed, and costs neither a finding nor the verdict', async t => {
+  const sharing = name => deployment(name, { container: { envFrom: [{ configMapRef: { name: 'common' } }] } })
+  const report = await run(
+    t,
+    ...app('store'),
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'common' }, data: { STORE_HOST: 'store' } },
+    policy('store', { ingress: [{ from: [{ podSelector: { matchLabels: { app: 'api' } } }] }] }),
+    ...['api', 'front', 'sealed'].map(sharing),
+    client('linking', 'https://docs.example.com'),
+    ...['sealed', 'linking'].map(name => policy(name, { policyTypes: ['Egress'] })),
+    client('similar', 'stores:80')
+  )
+  t.strictSame([report.result, idsOf(report)], ['passed', []])
+  for (const pattern of [
+    /front names service\/store .* not tested/,
+    /sealed cannot look up/,
+    /linking cannot look up/,
+    /not called: .*stores/
+  ])
+    t.match(report.warnings.join('\n'), pattern)
+})
+
+t.test('a dependency in a command that did not run is listed as not tested, even if its Service responds', async t => {
+  const initContainers = [{ name: 'seed', image: 'example/tools', command: ['sh', '-c', 'until getent hosts web; do sleep 1; done'] }]
+  const livenessProbe = { exec: { command: ['curl', 'http://api'] } }
+  const report = await run(
+    t,
+    ...app('api'),
+    deployment('web', { replicas: 2, pod: { initContainers }, container: { livenessProbe } }),
+    service('web')
+  )
+  t.equal(report.result, 'passed')
+  t.match(
+    report.warnings.join('\n'),
+    /not tested: deployment\/web on web \(the command of seed\), deployment\/web on api \(a probe of main\)/
+  )
 })

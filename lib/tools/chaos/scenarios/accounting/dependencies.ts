@@ -1,4 +1,5 @@
-// Calls, from the pods of each workload, every Service of the manifests that they name.
+// Calls, from the pods of each workload, every Service of the manifests that they name. That a pod needs what it names
+// is a guess. So each finding says that, none advises opening a policy, and what stays unclear is only listed.
 
 import { buildEnvironment, expandVariables, isClusterFirst } from '../../../../kubernetes/container-environment/index.js'
 import type { ConfigMap, Container, Pod, Secret, Service, ServicePort } from '../../../../kubernetes/kinds/index.js'
@@ -6,7 +7,8 @@ import { firstNames } from '../../../../runtime/std/index.js'
 import { objectName, serviceName, workloadName } from '../../diagnosis/index.js'
 import { runConcurrently, type Task } from '../../experiment/index.js'
 import type { ProbeCallResult } from '../../probe/index.js'
-import { classifyHost } from './host-classes.js'
+import { findNamedService, isBuiltInHost } from './host-classes.js'
+import type { Mistake } from './ledger.js'
 import { findNamedHosts, type NamedHost } from './named-hosts.js'
 import { callUntilAnswered, type NetworkCheck } from './network-check.js'
 import { dependsOnCluster, isInOwnNamespace, peersOn, policiesFor } from './policies.js'
@@ -15,14 +17,28 @@ import { portNumberOf, targetOf } from './target-ports.js'
 export interface PodInputs {
   readonly configMaps: readonly ConfigMap[]
   readonly secrets: readonly Secret[]
+  readonly isSimulated: (container: Container) => boolean
 }
 
-interface Dependency extends NamedHost {
+interface PodHost extends NamedHost {
+  /** True if it stands in a variable that `envFrom` also gives to another workload, which may be the one to use it. */
+  readonly isInherited: boolean
+  /** True if it stands in a command that did not run. */
+  readonly isUnmodelled: boolean
+}
+
+interface Call extends Pick<NamedHost, 'host'> {
   readonly pod: Pod
   readonly service: Service
 }
 
+type Dependency = PodHost & Call
+
 const listedNamesMax = 4
+const listedHostsMax = 50
+const guessNote = 'This rests on a guess: kabuki assumes that a pod calls each Service that it names.'
+/** These usually hold the names of the program or of its callers, so their hosts are only listed. */
+const uncalledVariable = /ALLOWED|TRUSTED|ADVERTISE|ORIGINS?$/i
 const dnsPort = { number: 53, protocol: 'UDP' }
 
 const containersOf = ({ spec }: Pod): Container[] => [...(spec.initContainers ?? []), ...spec.containers]
@@ -36,20 +52,37 @@ function isOnlyUdp({ spec }: Service, port: number | undefined): boolean {
 /** `routedHosts` are those that an Ingress has served. */
 export function* checkDependencies(check: NetworkCheck, inputs: PodInputs, routedHosts: readonly string[]): Task<void> {
   const { ledger, pods } = check
-  const unchecked = new Set<string>()
-  let count = 0
+  const uncalled = new Set<string>()
+  const unmodelled = new Set<string>()
   for (const pod of distinctClients(pods)) {
-    if (!ledger.isExercised(workloadName(pod))) continue
+    const name = workloadName(pod)
+    if (!ledger.isExercised(name)) continue
     checkProbeHosts(check, pod)
-    const { dependencies, otherHosts, skippedServices } = findDependencies(check, pod, inputs)
-    for (const host of [...otherHosts, ...skippedServices]) if (!routedHosts.includes(host)) unchecked.add(host)
-    count += dependencies.length
-    if (dependencies.length + otherHosts.length === 0 || !(yield* checkDns(check, pod, dependencies))) continue
-    yield* runConcurrently(dependencies.map(dependency => checkDependency(check, dependency)))
+    const hosts = resolveHosts(check, pod, inputs)
+    const dependencies = new Map<string, Dependency>()
+    for (const { label, service, ...named } of hosts) {
+      if (named.isUnmodelled) unmodelled.add(`${name} on ${label ?? 'a host from a Secret'} (${named.source})`)
+      const address = `${named.host}:${named.port}`
+      if (service !== undefined && isCalled(check, { ...named, pod, service })) {
+        if (dependencies.get(address)?.isInherited !== false) dependencies.set(address, { ...named, pod, service })
+      } else if (!named.isUnmodelled && label !== undefined && !routedHosts.includes(label)) uncalled.add(label)
+    }
+    if (dependencies.size > 0) ledger.assume('A pod needs each Service that its variables or commands name (--accept).')
+    if (hosts.length === 0 || !(yield* checkDns(check, pod, [...dependencies.values()]))) continue
+    yield* runConcurrently([...dependencies.values()].map(dependency => checkDependency(check, dependency)))
   }
-  if (count > 0) ledger.assume('A pod needs each Service that its variables or commands name (--accept).')
-  if (unchecked.size > 0) check.warnings.push(`Pods name hosts that were not called: ${firstNames([...unchecked], listedNamesMax)}.`)
-  if (check.policies.length > 0) check.warnings.push('NetworkPolicies were tested only for the Services that pods name.')
+  const list = (names: ReadonlySet<string>): string => firstNames([...names], listedHostsMax)
+  if (unmodelled.size > 0) warn(check, `Simulated containers run no commands, so these dependencies were not tested: ${list(unmodelled)}.`)
+  if (uncalled.size > 0) warn(check, `Pods name hosts that were not called: ${list(uncalled)}.`)
+  if (check.policies.length > 0) warn(check, 'NetworkPolicies were tested only for the Services that pods name.')
+}
+
+function warn({ warnings }: NetworkCheck, text: string): void {
+  if (!warnings.includes(text)) warnings.push(text)
+}
+
+function recordGuess({ ledger }: NetworkCheck, pod: Pod, mistake: Omit<Mistake, 'cause'>): void {
+  ledger.broken(workloadName(pod), { ...mistake, cause: 'unreachable-dependency', text: `${mistake.text} ${guessNote}` })
 }
 
 /** NetworkPolicies select by labels, so one pod stands for those with the same labels. A StatefulSet's pods all differ. */
@@ -59,60 +92,64 @@ function distinctClients(pods: readonly Pod[]): Iterable<Pod> {
   return new Map(running.map(pod => [keyOf(pod), pod])).values()
 }
 
-function hostsOf(pod: Pod, { configMaps, secrets }: PodInputs): NamedHost[] {
+function hostsOf(pod: Pod, pods: readonly Pod[], { configMaps, secrets, isSimulated }: PodInputs): PodHost[] {
   const named = (name: string) => (object: ConfigMap | Secret) =>
     object.metadata.name === name && object.metadata.namespace === pod.metadata.namespace
   const sources = { configMap: (name: string) => configMaps.find(named(name)), secret: (name: string) => secrets.find(named(name)) }
   const facts = { nodeName: '', hostIp: pod.status?.hostIP ?? '', podIp: pod.status?.podIP ?? '', allocatable: {} }
   const aliases = (pod.spec.hostAliases ?? []).flatMap(({ hostnames }) => hostnames ?? [])
-  const hosts = containersOf(pod).flatMap(container => {
+  const neighbours = pods.filter(other => other.metadata.namespace === pod.metadata.namespace && workloadName(other) !== workloadName(pod))
+  const shared = new Set(neighbours.flatMap(containersOf).flatMap(({ envFrom = [] }) => envFrom.map(sourceKey)))
+  const environmentOf = (container: Container): Record<string, string> => {
     const built = buildEnvironment(pod, container, {}, sources, facts)
-    const env = built.ok ? built.env : {}
-    return findNamedHosts(container, new Map(Object.entries(env)), text => expandVariables(text, env))
+    return built.ok ? built.env : {}
+  }
+  const hosts = containersOf(pod).flatMap(container => {
+    const env = environmentOf(container)
+    const own = environmentOf({ ...container, envFrom: container.envFrom?.filter(source => !shared.has(sourceKey(source))) ?? [] })
+    return findNamedHosts(container, new Map(Object.entries(env)), text => expandVariables(text, env)).map(each => ({
+      ...each,
+      isInherited: each.variable !== undefined && !Object.hasOwn(own, each.variable),
+      isUnmodelled: each.variable === undefined && isSimulated(container)
+    }))
   })
-  const byAddress = new Map(hosts.toReversed().map(each => [`${each.host}:${each.port}`, each]))
-  return [...byAddress.values()].toReversed().filter(({ host }) => !aliases.includes(host))
+  return hosts.filter(({ host }) => !aliases.includes(host))
 }
 
-/** `otherHosts` never has a part of a Secret, because it is printed. */
-function findDependencies(check: NetworkCheck, pod: Pod, inputs: PodInputs) {
+const sourceKey = ({ configMapRef, secretRef }: NonNullable<Container['envFrom']>[number]): string =>
+  `${configMapRef?.name}/${secretRef?.name}`
+
+/** Adds to each host its Service, and a `label` that can be printed because it has no part of a Secret. */
+function resolveHosts({ pods, backends }: NetworkCheck, pod: Pod, inputs: PodInputs) {
   const blank = (secret: Secret): Secret => ({ ...secret, data: Object.fromEntries(Object.keys(secret.data ?? {}).map(key => [key, ''])) })
-  const printable = new Set(hostsOf(pod, { ...inputs, secrets: inputs.secrets.map(blank) }).map(({ host }) => host))
-  const dependencies: Dependency[] = []
-  const otherHosts: string[] = []
-  const skippedServices: string[] = []
-  const name = workloadName(pod)
-  for (const named of hostsOf(pod, inputs)) {
-    const found = classifyHost(named.host, pod.metadata.namespace ?? 'default', [...check.backends.keys()])
-    if (found.is === 'other' && printable.has(named.host)) otherHosts.push(named.host)
-    if (found.is === 'doubtful') {
-      const service = serviceName(found.service)
-      const text = `${name} names ${printable.has(named.host) ? named.host : 'a host'} in ${named.source}, which may mean ${service}. ${found.advice}`
-      check.ledger.untested(name, text, service)
-    }
-    if (found.is !== 'service') continue
-    // A pod that names its own Service usually only advertises it.
-    const backends = check.backends.get(found.service) ?? []
-    const isOwn = backends.some(backend => workloadName(backend) === name)
-    if (isOwn || isOnlyUdp(found.service, named.port)) skippedServices.push(found.service.metadata.name ?? '')
-    if (!isOwn) dependencies.push({ ...named, pod, service: found.service })
-  }
-  return { dependencies, otherHosts, skippedServices }
+  const printable = new Set(hostsOf(pod, [], { ...inputs, secrets: inputs.secrets.map(blank) }).map(({ host }) => host))
+  return hostsOf(pod, pods, inputs).flatMap(named => {
+    const service = findNamedService(named.host, pod.metadata.namespace ?? 'default', [...backends.keys()])
+    if (service === undefined && isBuiltInHost(named.host)) return []
+    return { ...named, service, label: printable.has(named.host) ? named.host : service?.metadata.name }
+  })
+}
+
+/** A pod that names its own Service usually only advertises it. */
+function isCalled({ backends }: NetworkCheck, { pod, service, port, variable = '' }: Dependency): boolean {
+  const isOwn = backends.get(service)?.some(backend => workloadName(backend) === workloadName(pod))
+  return !isOwn && !isOnlyUdp(service, port) && !uncalledVariable.test(variable)
 }
 
 /** The kubelet sends these probes from the node, whose resolver does not know the cluster's names. */
-function checkProbeHosts({ backends, ledger }: NetworkCheck, pod: Pod): void {
+function checkProbeHosts(check: NetworkCheck, pod: Pod): void {
   const name = workloadName(pod)
   const probes = containersOf(pod).flatMap(each => [each.startupProbe, each.readinessProbe, each.livenessProbe])
   for (const host of probes.flatMap(probe => (probe?.httpGet ?? probe?.tcpSocket)?.host || [])) {
-    const found = classifyHost(host, pod.metadata.namespace ?? 'default', [...backends.keys()])
-    if (found.is !== 'service') continue
+    const service = findNamedService(host, pod.metadata.namespace ?? 'default', [...check.backends.keys()])
+    if (service === undefined && !isBuiltInHost(host)) warn(check, `A probe of ${name} calls ${host}, whose failure was not tested.`)
+    if (service === undefined) continue
     const text = `A probe of ${name} has the host ${host}, but a kubelet cannot look up Services. Remove \`host\`, or use a command.`
-    ledger.broken(name, { cause: 'unreachable-dependency', part: serviceName(found.service), text })
+    check.ledger.broken(name, { cause: 'unreachable-dependency', part: serviceName(service), text })
   }
 }
 
-const callFrom = (check: NetworkCheck, { pod, service, host }: Dependency, port: number): Task<ProbeCallResult> =>
+const callFrom = (check: NetworkCheck, { pod, service, host }: Call, port: number): Task<ProbeCallResult> =>
   callUntilAnswered(check.host, service, {
     port,
     host,
@@ -122,28 +159,28 @@ const callFrom = (check: NetworkCheck, { pod, service, host }: Dependency, port:
 
 /** Returns false if the pod cannot use the cluster's DNS. */
 function* checkDns(check: NetworkCheck, pod: Pod, dependencies: readonly Dependency[]): Task<boolean> {
-  const { ledger } = check
   const name = workloadName(pod)
-  const [first] = dependencies
+  const needed = dependencies.find(({ isInherited }) => !isInherited)
   if (!isClusterFirst(pod.spec)) {
-    if (first === undefined) return false
-    const { dnsPolicy, hostNetwork } = pod.spec
-    const fact = `${name} names ${serviceName(first.service)} in ${first.source}`
-    const fix = hostNetwork === true ? 'ClusterFirstWithHostNet' : 'ClusterFirst'
-    const text = `${fact}, but asks its node's DNS, which does not know Services. Set dnsPolicy: ${fix}.`
-    if (dnsPolicy === 'None') ledger.untested(name, `${fact}, but has its own name servers, which kabuki does not ask.`, 'dns')
-    else ledger.broken(name, { cause: 'unreachable-dependency', part: 'dns', text })
+    const fix = pod.spec.hostNetwork === true ? 'ClusterFirstWithHostNet' : 'ClusterFirst'
+    if (needed !== undefined && pod.spec.dnsPolicy !== 'None') {
+      const fact = `${name} names ${serviceName(needed.service)} in ${needed.source}`
+      recordGuess(check, pod, {
+        part: 'dns',
+        text: `${fact}, but asks its node's DNS, which does not know Services. Set dnsPolicy: ${fix}.`
+      })
+    } else if (dependencies.length > 0) warn(check, `${name} does not ask the cluster's DNS, so its calls to Services were not tested.`)
     return false
   }
   const policies = policiesFor(pod, 'Egress', check.policies)
   if (policies.length === 0) return true
   const service = { metadata: { name: 'kubernetes', namespace: 'default' } } as Service
-  const { failedAt } = yield* callFrom(check, { pod, service, host: 'kubernetes.default', port: 443, source: '' }, 443)
+  const { failedAt } = yield* callFrom(check, { pod, service, host: 'kubernetes.default' }, 443)
   if (failedAt !== 'lookup') return true
   const fact = `${name} cannot look up names, because ${firstNames(policies.map(objectName), listedNamesMax)} blocks DNS`
   const mayMatchOwnDns = !peersOn(policies, 'Egress', dnsPort).every(isInOwnNamespace)
-  if (mayMatchOwnDns) ledger.untested(name, `${fact} here. Its rule for port 53 may match the DNS of your cluster.`, 'dns')
-  else ledger.broken(name, { cause: 'unreachable-dependency', part: 'dns', text: `${fact}. Allow egress to port 53 in kube-system.` })
+  if (mayMatchOwnDns || needed === undefined) warn(check, `${fact} here, so its calls were not tested.`)
+  else recordGuess(check, pod, { part: 'dns', text: `${fact}, although it names ${serviceName(needed.service)} in ${needed.source}.` })
   return false
 }
 
@@ -158,14 +195,14 @@ function* checkDependency(check: NetworkCheck, dependency: Dependency): Task<boo
   if (port !== undefined && !isHeadless && !all.some(each => each.port === port)) {
     const text = `${name} calls ${called} on port ${port}, which that Service does not have. Correct ${source}, or the Service's port.`
     const evidence = [`${called} has the port ${all.map(each => each.port).join(', ')}`]
-    check.ledger.broken(name, { cause: 'unreachable-dependency', part: called, text, evidence })
+    recordGuess(check, pod, { part: called, text, evidence })
     return true
   }
   const [backend] = check.backends.get(service) ?? []
   const targetPortOf = (each: ServicePort): number => (backend && portNumberOf(backend, targetOf(each))) ?? each.port
   const offered = all.filter(isTcp).map(each => (isHeadless ? targetPortOf(each) : each.port))
   let failure: { readonly result: ProbeCallResult; readonly port: number } | undefined
-  for (const number of isOnlyUdp(service, port) ? [] : port === undefined ? offered : [port]) {
+  for (const number of port === undefined ? offered : [port]) {
     const result = yield* callFrom(check, dependency, number)
     if (result.isAnswered) {
       for (const policy of involvedPolicies(check, dependency).flat()) check.ledger.exercised(objectName(policy))
@@ -188,12 +225,11 @@ function recordFailure(check: NetworkCheck, dependency: Dependency, result: Prob
   const { pod, service, host, source } = dependency
   const name = workloadName(pod)
   const called = serviceName(service)
-  const mistake = { cause: 'unreachable-dependency', part: called }
   const hasTimedOut = result.tookMs !== undefined
   if (result.failedAt === 'lookup' && !hasTimedOut) {
     const text = `${name} names ${host}, which does not resolve in its pods. Correct ${source}.`
     const evidence = [`the name of ${called} is ${service.metadata.name}.${service.metadata.namespace}.svc`]
-    check.ledger.broken(name, { ...mistake, text, evidence })
+    recordGuess(check, pod, { part: called, text, evidence })
     return
   }
   const [egress, ingress] = involvedPolicies(check, dependency)
@@ -202,11 +238,10 @@ function recordFailure(check: NetworkCheck, dependency: Dependency, result: Prob
   const peers = [...peersOn(egress, 'Egress', port), ...peersOn(ingress, 'Ingress', port)]
   const policies = firstNames([...new Set([...egress, ...ingress].map(objectName))], listedNamesMax)
   const fact = `${name} names ${called} in ${source}, but cannot reach it`
-  if (!hasTimedOut || policies === '') check.ledger.untested(name, `${fact} here (${result.why}).`, called)
-  else if (peers.some(dependsOnCluster))
-    check.ledger.untested(name, `${fact} here. An ipBlock or a namespace's label in ${policies} may allow it in your cluster.`, called)
-  else {
-    const text = `${fact}, because a NetworkPolicy blocks port ${targetPort}. Allow that call.`
-    check.ledger.broken(name, { ...mistake, text, evidence: [`these select its client or its server: ${policies}`] })
-  }
+  const untested = (reason: string): void => warn(check, `${fact} here, so that call was not tested. ${reason}`)
+  if (!hasTimedOut || policies === '') return untested(`It failed with: ${result.why}.`)
+  if (dependency.isInherited) return untested(`It shares that variable with another workload, so ${policies} may block it on purpose.`)
+  if (peers.some(dependsOnCluster)) return untested(`An ipBlock or a namespace's label in ${policies} may allow it in your cluster.`)
+  const text = `${fact}, because a NetworkPolicy blocks port ${targetPort}. If that is intended, accept this finding.`
+  recordGuess(check, pod, { part: called, text, evidence: [`these select its client or its server: ${policies}`] })
 }

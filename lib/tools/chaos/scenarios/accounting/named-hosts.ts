@@ -1,4 +1,5 @@
-// Finds the hosts that a container's variables, arguments and probes name. A bare word counts only where a host is expected.
+// Finds the hosts that a container's variables, arguments, probes and hooks name. A bare word counts only where a host
+// is expected.
 
 import type { Container } from '../../../../kubernetes/kinds/index.js'
 
@@ -7,9 +8,11 @@ export interface NamedHost {
   readonly port: number | undefined
   /** Where it stands, such as `the variable DB_HOST`. */
   readonly source: string
+  /** This is undefined if the host stands in a command. */
+  readonly variable?: string
 }
 
-type Address = Omit<NamedHost, 'source'>
+type Address = Pick<NamedHost, 'host' | 'port'>
 
 /** `redis:7` is an image. */
 const portMin = 21
@@ -31,9 +34,9 @@ const netcat = RegExp(`\\b(?:nc|ncat|telnet)(?: +-[a-zA-Z0-9]+(?: +\\d+)?){0,8} 
 const lookup = RegExp(`\\b(?:nslookup|getent hosts) +(${hostName})${wordEnd}`, 'g')
 const hostFlag = RegExp(`(?:^|\\s)(?:-h|--?[\\w.-]{0,60}host(?:name)?)[ =](${hostName})${wordEnd}(?!:[\\d/])`, 'g')
 
-const isHostVariable = (name: string): boolean => /(HOSTS?|HOSTNAME|ADDR|ADDRESS|SERVERS?|ENDPOINT|URL|URI)$/i.test(name)
-/** These hold a name that the program is known by, a pattern or an image, and nothing that it calls. */
-const isNotCalled = (name: string): boolean => /IMAGE|NO_PROXY|ALLOWED|TRUSTED|ORIGINS?$|ADVERTISE|(^|_)(TAG|USER|GROUP)$/i.test(name)
+const hostSuffix = /(HOSTS?|HOSTNAME|ADDR|ADDRESS|SERVERS?|ENDPOINT|URL|URI)$/i
+/** Their values only look like addresses, as `node:22` does. */
+const notAnAddress = /(^|_)(IMAGES?|NO_PROXY|TAG|USER|GROUP)$/i
 
 function parseAddress(text: string, defaultPort?: number): Address[] {
   const [, host, digits] = wholeAddress.exec(text.trim()) ?? []
@@ -54,11 +57,9 @@ function addressesIn(text: string, configuredPort?: number): Address[] {
 }
 
 function addressesInVariable(name: string, value: string, env: ReadonlyMap<string, string>): Address[] {
-  if (isNotCalled(name)) return []
-  if (!isHostVariable(name)) return addressesIn(value)
-  const portText = env.get(
-    name.replace(/[a-z]+$/i, word => word.replace(/(HOSTS?|HOSTNAME|ADDR|ADDRESS|SERVERS?|ENDPOINT|URL|URI)$/i, 'PORT'))
-  )
+  if (notAnAddress.test(name)) return []
+  if (!hostSuffix.test(name)) return addressesIn(value)
+  const portText = env.get(name.replace(hostSuffix, 'PORT'))
   const port = /^\d{1,5}$/.test(portText ?? '') ? Number(portText) : undefined
   const listed = value.split(',').map(each => parseAddress(each, port))
   return listed.every(each => each.length > 0) ? listed.flat() : addressesIn(value, port)
@@ -66,13 +67,20 @@ function addressesInVariable(name: string, value: string, env: ReadonlyMap<strin
 
 /** `env` has the container's variables with their final values, and `expand` replaces them in an argument. */
 export function findNamedHosts(container: Container, env: ReadonlyMap<string, string>, expand: (text: string) => string): NamedHost[] {
+  const { name, command = [], args = [], startupProbe, readinessProbe, livenessProbe, lifecycle } = container
   const from = (source: string, addresses: readonly Address[]): NamedHost[] =>
     addresses.map(({ host, port }) => ({ host: host.toLowerCase(), port, source }))
-  const words = [...(container.command ?? []), ...(container.args ?? [])].filter(word => !/^--?[\w.-]*(image|advertise)/i.test(word))
-  const probes = [container.startupProbe, container.readinessProbe, container.livenessProbe]
+  const inCommand = (source: string, words: readonly string[] = []): NamedHost[] => {
+    const line = expand(words.join(' ')).replace(/\$\{(\w+)\}|\$(\w+)/g, (text, braced, bare) => env.get(braced ?? bare) ?? text)
+    return from(`${source} of ${name}`, addressesIn(line))
+  }
+  const words = [...command, ...args].filter(word => !/^--?[\w.-]*image=/i.test(word))
   return [
-    ...[...env].flatMap(([name, value]) => from(`the variable ${name}`, addressesInVariable(name, value, env))),
-    ...from(`the command of ${container.name}`, addressesIn(expand(words.join(' ')))),
-    ...probes.flatMap(probe => from(`a probe of ${container.name}`, addressesIn(probe?.exec?.command?.join(' ') ?? '')))
+    ...[...env].flatMap(([variable, value]) =>
+      from(`the variable ${variable}`, addressesInVariable(variable, value, env)).map(named => ({ ...named, variable }))
+    ),
+    ...inCommand('the command', words),
+    ...[startupProbe, readinessProbe, livenessProbe].flatMap(probe => inCommand('a probe', probe?.exec?.command)),
+    ...[lifecycle?.postStart, lifecycle?.preStop].flatMap(hook => inCommand('a hook', hook?.exec?.command))
   ]
 }
