@@ -96,15 +96,12 @@ t.test('an object or a rule that selects nothing is named', async t => {
   t.match(idle([deployment('a'), ...objectsFor('a')]), [/requests no cpu/])
 })
 
-t.test('a placeholder does not hide a name that is almost that of an unused object', async t => {
+t.test('an unused object beside a placeholder of its kind is named, and the run keeps its verdict', async t => {
   const user = deployment('a', { container: { envFrom: [{ configMapRef: { name: 'settings' } }] } })
-  const statusesWith = metadata =>
-    entriesOf(ledger => checkInputs([user, { ...object('ConfigMap'), metadata }], ['configmap/settings'], ledger)).map(
-      ({ status }) => status
-    )
-  for (const metadata of [{ name: 'setings' }, { name: 'settings-7b8c9d2f4g' }, { name: 'settings', namespace: 'other' }])
-    t.strictSame(statusesWith(metadata), ['untested'], JSON.stringify(metadata))
-  t.strictSame(statusesWith({ name: 'dashboards' }), [])
+  const ledger = new Ledger()
+  checkInputs([user, object('ConfigMap', 'setings'), object('Secret', 'login')], ['configmap/settings'], ledger)
+  t.strictSame(ledger.entries, [])
+  t.match(ledger.assumptions, [/which no pod requires: configmap\/setings\.$/])
 })
 
 t.test('a finding says so if a placeholder may have caused it', async t => {

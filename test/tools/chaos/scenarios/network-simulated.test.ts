@@ -45,8 +45,8 @@ t.test('a route that cannot work is a finding, and one that leaves the manifests
   t.strictSame(idsOf(report), [
     'dead-route:ingress/admin:policy',
     'dead-route:ingress/front:front.example/port',
-    'dead-route:ingress/front:front.example/typo',
-    'untested:ingress/front:front.example/login'
+    'untested:ingress/front:front.example/login',
+    'untested:ingress/front:front.example/typo'
   ])
 })
 

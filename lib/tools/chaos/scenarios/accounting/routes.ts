@@ -2,11 +2,9 @@
 
 import type { Ingress, Service, ServicePort } from '../../../../kubernetes/kinds/index.js'
 import { firstNames } from '../../../../runtime/std/index.js'
-import type { ManifestObject } from '../../../manifests/index.js'
 import { objectName, serviceName } from '../../diagnosis/index.js'
 import type { Task } from '../../experiment/index.js'
 import { type IngressRoute, nginxAnnotation, routesOf } from './ingress-routes.js'
-import { resembles } from './inputs.js'
 import { callUntilAnswered, type NetworkCheck } from './network-check.js'
 import { isInOwnNamespace, peersOn, policiesFor } from './policies.js'
 import { portNumberOf, targetOf } from './target-ports.js'
@@ -68,18 +66,17 @@ function* checkRoute(check: NetworkCheck, route: IngressRoute, all: readonly Ing
 
 const isCanary = ({ ingress }: IngressRoute): boolean => nginxAnnotation(ingress, 'canary') === 'true'
 
-/** The Service may be installed separately. That is unlikely if its name is nearly right, or if no route leads to the application. */
+/** The Service may be installed separately. That is unlikely if no route leads to the application. */
 function recordMissingService({ ledger, backends }: NetworkCheck, route: IngressRoute, all: readonly IngressRoute[]): void {
   const name = objectName(route.ingress)
   const services = [...backends.keys()]
   const routed = new Set(all.map(backendName))
   const unrouted = services.filter(service => !routed.has(serviceName(service)))
-  const similar = unrouted.filter(service => resembles(backendName(route), { ...service, kind: 'Service' } as ManifestObject))
-  const candidates = similar.length > 0 || unrouted.length < services.length ? similar : unrouted
   const fact = `${name} sends ${route.name} to ${backendName(route)}, which is not in the manifests`
-  if (candidates.length === 0) return ledger.untested(name, `${fact}.`, route.name)
-  const evidence = [`no route leads to ${firstNames(candidates.map(serviceName), listedNamesMax)}`]
-  ledger.broken(name, { cause: 'dead-route', part: route.name, text: `${fact}. Correct the name, or pass that Service.`, evidence })
+  const text = `${fact}. Correct the name, or pass that Service.`
+  if (services.length === 0 || unrouted.length < services.length) return ledger.untested(name, text, route.name)
+  const evidence = [`no route leads to ${firstNames(unrouted.map(serviceName), listedNamesMax)}`]
+  ledger.broken(name, { cause: 'dead-route', part: route.name, text, evidence })
 }
 
 /** A probe's client has no labels and no namespace, so the policies are read instead. One open port is enough. */
