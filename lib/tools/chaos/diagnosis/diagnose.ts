@@ -88,7 +88,7 @@ function describeSymptom(observations: Observations, { probe, service, atMs, why
     observations.incidents.some(({ kind }) => kind === 'change') &&
     backendsAt(observations, service, 0).length === 0
   ) {
-    const text = `The selector of ${serviceName(service)} changed with the version, so it dropped the old pods before new ones were ready.`
+    const text = `The selector of ${serviceName(service)} changed with the version, so it dropped the old pods before new ones were ready. kabuki guesses from the label's name that a release changes it.`
     return avoidable('selector-changes', serviceName(service), text)
   }
   if (service !== undefined && (why === noEndpointMessage || backendsAt(observations, service, atMs).length === 0))

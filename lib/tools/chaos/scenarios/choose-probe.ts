@@ -22,13 +22,11 @@ export interface ProbeFields {
 
 /** Returns the probe of the Service's own address, or why it is not called. */
 export function* chooseProbe(host: ExperimentHost, service: Service, backend: Pod, warnings: string[]): Task<ProbeFields | string> {
-  const tcpPorts = (service.spec.ports ?? []).filter(({ protocol = 'TCP' }) => protocol === 'TCP')
-  const ports = tcpPorts.every(isForMetrics) ? tcpPorts : tcpPorts.filter(port => !isForMetrics(port))
+  const ports = probeablePorts(service)
   if (ports.length === 0) return 'has no TCP port'
   const isSimulated = host.name === 'simulator'
   const declaresPorts = backend.spec.containers.some(container => container.ports?.length)
   if (isSimulated && service.spec.clusterIP === 'None' && !declaresPorts) return 'is headless, and its pods declare no port'
-  if (isSimulated && ports.every(isForMetrics)) return 'only serves metrics'
   for (const deadlineMs = host.nowMs() + listenWithinMs; ; yield* sleep(host, retryMs)) {
     let reason = ''
     for (const port of ports) {
@@ -50,7 +48,12 @@ export function* chooseProbe(host: ExperimentHost, service: Service, backend: Po
   }
 }
 
-const isForMetrics = ({ name = '' }: ServicePort): boolean => name.includes('metrics')
+/** Only one port of a Service is called. A port for metrics is chosen only if there is no other. */
+export function probeablePorts({ spec }: Service): ServicePort[] {
+  const tcpPorts = (spec.ports ?? []).filter(({ protocol = 'TCP' }) => protocol === 'TCP')
+  const others = tcpPorts.filter(({ name }) => !name?.includes('metrics'))
+  return others.length > 0 ? others : tcpPorts
+}
 
 const readinessPaths = (pod: Pod, port: number | undefined): string[] =>
   pod.spec.containers

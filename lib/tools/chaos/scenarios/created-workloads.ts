@@ -1,10 +1,10 @@
 // Finds the workloads that an operator in the manifests creates, once they have started.
 
-import type { Pod } from '../../../kubernetes/kinds/index.js'
-import { type ApiObject, controllerOf } from '../../../kubernetes/object/index.js'
+import type { Pod, Service } from '../../../kubernetes/kinds/index.js'
+import { controllerOf } from '../../../kubernetes/object/index.js'
 import { addToMultimap, firstNames, formatDuration, getOwn } from '../../../runtime/std/index.js'
 import type { TracedObject } from '../../../runtime/trace/index.js'
-import { objectName, workloadName } from '../diagnosis/index.js'
+import { objectName, serviceName, workloadName } from '../diagnosis/index.js'
 import { type ExperimentApiClient, type ExperimentHost, isHealthy, sleep, type Task } from '../experiment/index.js'
 import { objectsOf, podSpecOf, readyWithinMs, type Workload } from './application.js'
 import type { Setup } from './setup/setup.js'
@@ -15,16 +15,16 @@ const quietMs = { usual: 5_000, afterPod: 10_000, firstPod: 30_000 }
 const listedNamesMax = 3
 /** Such a label has another value in each cluster or revision. */
 const unstableLabelPattern = /hash|revision|uid|generation|[\da-f]{8}-[\da-f]{4}/i
+const builtInServices = ['service/kubernetes', 'service/kube-dns.kube-system']
 
-export const isOfApplication = ({ metadata: { namespace, name } }: ApiObject): boolean =>
-  namespace !== 'kube-system' && (namespace !== 'default' || name !== 'kubernetes')
+export const isOfApplication = (service: Service): boolean => !builtInServices.includes(serviceName(service))
 
 /** Groups the pods that no manifest accounts for by their owner. Each group has the labels that its pods share. */
 export function groupCreatedPods(pods: readonly Pod[], known: ReadonlySet<string>): Workload[] {
   const groups = new Map<string, Pod[]>()
   for (const pod of pods) {
     const isLasting = controllerOf(pod)?.kind !== 'Job' && !['Succeeded', 'Failed'].includes(pod.status?.phase ?? '')
-    if (isLasting && isOfApplication(pod) && !known.has(workloadName(pod))) addToMultimap(groups, workloadName(pod), pod)
+    if (isLasting && !known.has(workloadName(pod))) addToMultimap(groups, workloadName(pod), pod)
   }
   return [...groups].flatMap(([owner, members]): Workload[] => {
     const first = members[0] as Pod
@@ -58,7 +58,7 @@ export function* awaitCreatedWorkloads(
   )
   const [known, startedMs, withinMs] = [new Set(objects.filter(podSpecOf).map(objectName)), host.nowMs(), readyWithinMs([], settings)]
   for (let [changedMs, previous] = [startedMs, '']; ; yield* sleep(host, pollMs)) {
-    const pods = (yield* client.listAll<Pod>('pods')).filter(pod => isOfApplication(pod) && !known.has(workloadName(pod)))
+    const pods = (yield* client.listAll<Pod>('pods')).filter(pod => !known.has(workloadName(pod)))
     const created = groupCreatedPods(pods, known)
     const unready = groupCreatedPods(
       pods.filter(pod => !isHealthy(pod as unknown as TracedObject)),

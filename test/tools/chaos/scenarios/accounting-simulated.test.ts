@@ -105,3 +105,9 @@ t.test('a hook that has started counts after its deletion, and a lost node is sk
   t.strictSame([report.errors, report.scenarios.map(({ name }) => name)], [[], ['pod-dies']])
   t.hasStrict(statusesOf(report), { 'job/check': 'exercised' })
 })
+
+t.test('a Service is called during the faults, whatever its port is named', async t => {
+  const text = listOf(deployment('web'), serviceWith('web', { ports: [{ name: 'metrics-api', port: 80 }] }))
+  const report = await simulate(t.testdir(), text, ['pod-dies'], { triesPatches: false })
+  t.strictSame(idsOf(report.findings), ['one-replica:deployment/web'])
+})

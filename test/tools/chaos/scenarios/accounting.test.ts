@@ -9,6 +9,7 @@ import { explainEmptyService } from '../../../../lib/tools/chaos/scenarios/accou
 import { checkInputs } from '../../../../lib/tools/chaos/scenarios/accounting/inputs.js'
 import { Ledger } from '../../../../lib/tools/chaos/scenarios/accounting/ledger.js'
 import { judgeTargetPort } from '../../../../lib/tools/chaos/scenarios/accounting/target-ports.js'
+import { checkCustomResources } from '../../../../lib/tools/chaos/scenarios/accounting/workloads.js'
 import { prepareManifests, setUp } from '../../../../lib/tools/chaos/scenarios/index.js'
 import { blameFor } from '../../../../lib/tools/chaos/scenarios/start-failure.js'
 import { deployment, service } from './manifests.js'
@@ -46,6 +47,8 @@ t.test('a target port is wrong only if the pod shows that it listens elsewhere',
     ['assumed', 80, { ports: [{ name: 'management', containerPort: 8080 }], readinessProbe }],
     ['assumed', 80, { ports, readinessProbe, args: ['--listen=:80'] }],
     ['assumed', 80, { ports, readinessProbe }, 'listen 80;'],
+    ['wrong', 80, { ports: [{ name: 'delivery', containerPort: 8080 }], readinessProbe }],
+    ['wrong', 80, { ports: [{ name: 'promotions', containerPort: 8080 }], readinessProbe }],
     ['doubtful', 80, { ports }],
     ['wrong', 80, { ports, readinessProbe }]
   ]
@@ -178,4 +181,24 @@ t.test('an emptyDir counts only if it holds the files of a database', async t =>
     const spec = { containers: [{ name: 'main', ...container, volumeMounts }], volumes: [{ name: 'v', emptyDir: {} }] }
     t.equal(findVolatileData(spec) !== undefined, isFound, `${container.image} at ${mountPath}`)
   }
+})
+
+t.test('the name of a kind, a field or a namespace does not take the verdict away', async t => {
+  const all = [
+    object('Route', 'a', { spec: {} }, 'ec2.aws.upbound.io/v1'),
+    object('Bucket', 'a', { spec: { size: '1Gi', source: 'backup' } }, 'storage.example/v1'),
+    object('KafkaTopic', 'a', { spec: { partitions: 3, replicas: 3 } }, 'kafka.strimzi.io/v1')
+  ]
+  for (const installed of [[], all]) {
+    const entries = entriesOf(ledger => checkCustomResources({ all, installed, hasOperator: false }, ledger))
+    t.strictSame(
+      entries.map(({ status }) => status),
+      ['left-out', 'left-out', 'left-out']
+    )
+  }
+  const empty = { ...service('a'), metadata: { name: 'a', namespace: 'kube-system' } }
+  t.match(
+    entriesOf(ledger => explainEmptyService(empty, [], ledger)),
+    [{ status: 'broken' }]
+  )
 })

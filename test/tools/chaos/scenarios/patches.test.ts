@@ -117,3 +117,14 @@ t.test('kustomize builds the manifests that were tried', async t => {
     byName(tried.map(({ object }) => object))
   )
 })
+
+t.test('a webhook is exempted only from a namespace in which nothing else runs', async t => {
+  const count = (namespace, ...names) => {
+    const workloads = names.map(name => ({ ...deployment(name), metadata: { name, namespace } }))
+    const webhooks = [{ name: 'gate', rules: [{ resources: ['pods'] }], clientConfig: { service: { name: 'gate', namespace } } }]
+    const configuration = { kind: 'ValidatingWebhookConfiguration', metadata: { name: 'gate' }, webhooks }
+    const blocked = { id: 'webhook-blocks-pods', subject: 'validatingwebhookconfiguration/gate', workload: `deployment/gate.${namespace}` }
+    return proposePatches([blocked], [...workloads, configuration]).length
+  }
+  t.strictSame([count('policy', 'gate'), count('shop', 'gate', 'web'), count('kube-system', 'gate')], [1, 0, 0])
+})

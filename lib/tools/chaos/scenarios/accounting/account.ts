@@ -30,27 +30,17 @@ const listedNamesMax = 3
 const sentencesMax = 8
 const worstFirst: readonly ObjectStatus[] = ['broken', 'untested', 'exercised', 'no-effect', 'left-out', 'installed']
 
-/** Routes of other APIs are known by their names, such as HTTPRoute, IngressRouteTCP and OpenShift's Route. */
-export const isRoute = ({ kind }: Pick<ManifestObject, 'kind'>): boolean =>
-  /^(Ingress|VirtualService|VirtualServer|HTTPProxy|Mapping)$|Route(TCP|UDP)?$/.test(kind)
+const routingGroup =
+  /^(gateway\.networking\.k8s\.io|route\.openshift\.io|networking\.istio\.io|k8s\.nginx\.org|projectcontour\.io|getambassador\.io|apisix\.apache\.org|traefik\.(io|containo\.us))\//
 
-/** Whether a custom resource probably makes its operator run pods. A policy that only mentions containers does not. */
+/** The kind alone is not enough, because a cloud's API may have a Route or a Mapping too. */
+export const isRoute = ({ apiVersion, kind }: Pick<ManifestObject, 'apiVersion' | 'kind'>): boolean =>
+  kind === 'Ingress' || (routingGroup.test(apiVersion) && /^(VirtualService|VirtualServer|HTTPProxy|Mapping)$|Route(TCP|UDP)?$/.test(kind))
+
+/** Whether a custom resource asks for pods. A policy only mentions containers, and the replicas of a topic are no pods. */
 export function mayRunPods({ spec }: ManifestObject): boolean {
-  const fields = [
-    'replicas',
-    'instances',
-    'size',
-    'image',
-    'imageName',
-    'workloadRef',
-    'chart',
-    'chartRef',
-    'sourceRef',
-    'source',
-    'sources'
-  ]
-  if (fields.some(field => spec?.[field] !== undefined)) return true
-  return spec?.rules === undefined && /"(image|imageName)":"|"replicas":\d/.test(JSON.stringify(spec ?? {}))
+  if (spec?.rules !== undefined || spec?.partitions !== undefined) return false
+  return /"(image|imageName)":"|"(replicas|instances)":\d|"(workloadRef|chart|chartRef)":/.test(JSON.stringify(spec ?? {}))
 }
 
 const mustBeExercised = (object: ManifestObject): boolean => object.kind === 'Service' || isRoute(object) || podSpecOf(object) !== undefined

@@ -65,14 +65,13 @@ function explainMissingSelector(
   const workload = neighbours.find(object => isWorkload(object) && isNamesake(object))
   if (workload === undefined || isAllowed(objects, /create|update|patch/, /^endpoint(slice)?s$/))
     return ledger.untested(name, `${name} has no selector, and nothing wrote its endpoints.`)
-  const text = `${name} has neither a selector nor endpoints, so every call to it fails. Let it select the pods of ${objectName(workload)}.`
+  const text = `${name} has neither a selector nor endpoints, so every call to it fails. From its name, kabuki guesses that it should select the pods of ${objectName(workload)}.`
   ledger.broken(name, { cause: 'dead-service', text })
 }
 
 /** Says what else could create or label the pods of the Service. */
 function findSupplier(service: Service, objects: readonly ManifestObject[], neighbours: readonly ManifestObject[]): string | undefined {
   const selector = Object.entries(service.spec.selector ?? {})
-  if (service.metadata.namespace === 'kube-system') return 'your cluster may have such pods'
   const resource = neighbours.find(object => isCustomResource(object) && !isRoute(object) && mayRunPods(object))
   if (resource !== undefined) return `the operator of ${objectName(resource)} may create them`
   // A program adds labels such as its role. It does not correct those of its template.

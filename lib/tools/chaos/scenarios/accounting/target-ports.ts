@@ -21,7 +21,8 @@ export interface PortEvidence {
 }
 
 /** Such ports are usually not behind a Service. */
-const auxiliaryPortName = /metric|prom|health|admin|manage|mgmt|probe|debug|pprof|status|monitor|telemetry|actuator|jmx|live|ready/
+const auxiliaryPortName =
+  /metric|prometheus|health|actuator|pprof|\b(prom|admin|management|mgmt|probes?|debug|status|monitor(ing)?|telemetry|jmx|live(ness|z)?|read(y|yz|iness))\b/
 
 export const targetOf = ({ targetPort, port }: ServicePort): number | string => targetPort || port
 
@@ -58,10 +59,7 @@ export function judgeTargetPort(service: Service, port: ServicePort, { pod, serv
   if (isConfigured || service.spec.clusterIP === 'None') return { verdict: 'assumed' }
   const used = services.flatMap(({ spec }) => spec.ports ?? []).map(numberOf)
   // If the Service already reaches the program, a port that only a probe uses is for health checks.
-  const reachesProgram = service.spec.ports?.some(
-    each => !auxiliaryPortName.test(each.name ?? '') && declaresPort(pod, numberOf(each) ?? 0)
-  )
-  if (reachesProgram === true) used.push(...probed)
+  if (service.spec.ports?.some(each => declaresPort(pod, numberOf(each) ?? 0))) used.push(...probed)
   const unused = declaredPorts(pod)
     .filter(({ name = '', containerPort }) => !used.includes(containerPort) && !auxiliaryPortName.test(name))
     .filter(({ protocol = 'TCP' }) => protocol === (port.protocol ?? 'TCP'))

@@ -37,7 +37,9 @@ export function checkCustomResources({ all, installed, hasOperator }: CustomReso
     const isInstalled = installed.includes(object)
     if (isRoute(object)) ledger.untested(name, `No call went through ${name}, because kabuki routes only Ingresses.`)
     else if (mayRunPods(object) && isInstalled && hasOperator) ledger.exercised(name)
-    else if (mayRunPods(object)) ledger.untested(name, `No pod of ${name} ran. Pass its operator too, and add --runtime runc.`)
+    else if (mayRunPods(object))
+      ledger.untested(name, `${name} seems to ask for pods, but none ran. Pass its operator too, and add --runtime runc.`)
     else if (!isInstalled) ledger.leftOut(name)
+    else if (!hasOperator) ledger.leftOut(name, `${name} was installed, but what its controller does was not tested.`)
   }
 }

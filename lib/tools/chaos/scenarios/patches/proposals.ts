@@ -6,6 +6,8 @@ import { findingId } from '../../../findings/index.js'
 import type { ManifestObject } from '../../../manifests/index.js'
 import { type DiagnosedCause, isCoveredBy, isSelectedBy, objectName, secondCopyRisk } from '../../diagnosis/index.js'
 import { servingContainerOf } from '../../probe/index.js'
+import { isWorkload } from '../application.js'
+import { probeablePorts } from '../choose-probe.js'
 import { originOf } from '../custom-workloads.js'
 import { isAutoscalerOf } from '../manifests.js'
 import type { Change, Patch } from './patch.js'
@@ -173,8 +175,7 @@ const delayStop: Proposal = subject => {
 /** The members of a StatefulSet may need their DNS names before they listen, and those exist only for ready pods. */
 const addReadinessProbe: Proposal = subject => {
   const [port] = servicesOf(subject)
-    .flatMap(service => service.spec.ports ?? [])
-    .filter(({ protocol, name }) => (protocol ?? 'TCP') === 'TCP' && !name?.includes('metrics'))
+    .flatMap(probeablePorts)
     .map(each => each.targetPort || each.port)
   const { name, readinessProbe } = servingContainerOf(subject, port)
   if (port === undefined || readinessProbe || subject.workload.kind === 'StatefulSet') return undefined
@@ -204,8 +205,10 @@ const removeReplicas: Proposal = ({ workload }) => ({
 const exemptOwnNamespace: Proposal = subject => {
   const configuration = objectOf(subject)
   const failing: ManifestObject[] = configuration?.webhooks.filter(({ failurePolicy }: ManifestObject) => failurePolicy !== 'Ignore') ?? []
-  if (configuration === undefined || failing.some(({ clientConfig }) => (clientConfig.service?.namespace ?? 'default') === 'default'))
-    return undefined
+  const isShared = (namespace = 'default'): boolean =>
+    /^(default|kube-system)$/.test(namespace) ||
+    subject.objects.filter(object => isWorkload(object) && object.metadata.namespace === namespace).length !== 1
+  if (configuration === undefined || failing.some(({ clientConfig }) => isShared(clientConfig.service?.namespace))) return undefined
   const webhooks = failing
     .filter(({ rules }) => rules?.some(({ resources }: ManifestObject) => /pods|\*/.test(resources)))
     .map(({ name, namespaceSelector, clientConfig }) => {
@@ -213,7 +216,8 @@ const exemptOwnNamespace: Proposal = subject => {
       return { name, namespaceSelector: { matchExpressions: [...(namespaceSelector?.matchExpressions ?? []), exemption] } }
     })
   return {
-    description: "Exempt the webhook's own namespace. This assumes that only administrators can write to it.",
+    description:
+      "Exempt the webhook's own namespace. This assumes that nothing else runs there, and that only administrators can write to it.",
     edits: [edit(configuration, { webhooks })]
   }
 }
