@@ -48,13 +48,14 @@ export function findDrainMistakes(observations: Observations, drain: Incident): 
   })
 }
 
-/** An emptyDir is deleted with its pod. */
+/** An emptyDir is deleted with its pod, as the files of its containers are. */
 function explainDataLoss({ pod }: PodHistory): Cause[] {
-  const mount = findVolatileData(pod.spec)
-  if (mount === undefined) return []
+  const detail = findVolatileData(pod.spec)
+  if (detail === undefined) return []
   const workload = workloadName(pod)
-  const text = `A drain deleted the database files of ${workload}, because they are in an emptyDir. Use a PersistentVolumeClaim.`
-  return [avoidable('loses-data', workload, text, { detail: `the emptyDir "${mount.name}" is mounted at ${mount.mountPath}` })]
+  const guess = 'This rests on a guess: kabuki assumes from its image, port or directory that it is a database.'
+  const text = `A drain deleted the database files of ${workload}, because no lasting volume holds them. Use a PersistentVolumeClaim. ${guess}`
+  return [avoidable('loses-data', workload, text, { detail })]
 }
 
 function explainBudget({ pods, budgets, events }: Observations, { untilMs: atMs }: Incident, { pod }: PodHistory): Cause | undefined {

@@ -95,6 +95,7 @@ t.test('a drain loses the data of a database in an emptyDir, but not that of a c
   const text = listOf(store('db', 'postgres:17', '/var/lib/postgresql/data'), store('carts', 'redis', '/data'))
   const report = await simulate(t.testdir(), text, ['drain'], { triesPatches: false })
   t.strictSame(idsOf(report.findings), ['loses-data:deployment/db'])
+  t.match(report.findings[0].title, /rests on a guess/)
   t.match(report.assumptions.join('\n'), /deployment\/carts is disposable/)
 })
 

@@ -168,6 +168,8 @@ t.test('an emptyDir counts only if it holds the files of a database', async t =>
     [true, { image: 'example/ledger' }, '/var/lib/postgresql/data'],
     [true, { image: 'postgres:17', env }, '/srv/pg'],
     [true, { image: 'minio/minio' }, '/data'],
+    [true, { name: 'cache', image: 'minio/minio' }, '/data'],
+    [true, { name: 'admin', image: 'example/admin-mongodb' }, '/data'],
     [true, { image: 'redis', args: ['--appendonly', 'yes'] }, '/data'],
     [false, { image: 'redis' }, '/data'],
     [false, { image: 'example/app' }, '/data'],
@@ -179,8 +181,26 @@ t.test('an emptyDir counts only if it holds the files of a database', async t =>
   for (const [isFound, container, mountPath, claimPath] of cases) {
     const volumeMounts = [{ name: 'v', mountPath }, ...(claimPath ? [{ name: 'claim', mountPath: claimPath }] : [])]
     const spec = { containers: [{ name: 'main', ...container, volumeMounts }], volumes: [{ name: 'v', emptyDir: {} }] }
-    t.equal(findVolatileData(spec) !== undefined, isFound, `${container.image} at ${mountPath}`)
+    t.equal(/emptyDir/.test(findVolatileData(spec)), isFound, `${container.image} at ${mountPath}`)
   }
+})
+
+t.test('a database without a volume loses its data, but its clients and proxies have none', async t => {
+  const ports = [{ containerPort: 5432 }]
+  const cases = [
+    [true, { image: 'registry.example/mirror/postgres:17' }],
+    [true, { image: 'postgres:17', command: ['postgres'], ports }],
+    [true, { image: 'redis', args: ['--appendonly', 'yes'] }],
+    [false, { image: 'postgres:17', volumeMounts: [{ name: 'claim', mountPath: '/var/lib/postgresql/data' }] }],
+    [false, { image: 'postgres:17', command: ['psql'] }],
+    [false, { image: 'postgres:17', args: ['sleep', 'infinity'] }],
+    [false, { image: 'postgrest/postgrest' }],
+    [false, { image: 'example/kafka-consumer' }],
+    [false, { image: 'haproxy', ports }],
+    [false, { image: 'redis' }]
+  ]
+  for (const [isFound, container] of cases)
+    t.equal(findVolatileData({ containers: [{ name: 'main', ...container }] }) !== undefined, isFound, JSON.stringify(container))
 })
 
 t.test('the name of a kind, a field or a namespace does not take the verdict away', async t => {
