@@ -115,6 +115,9 @@ t.test('a finding says so if a placeholder may have caused it', async t => {
   t.match(caveatFor({ id: 'liveness-probe', subject: 'deployment/a' }, setup), /placeholder secret\/login/)
   t.equal(caveatFor({ id: 'one-replica', subject: 'deployment/a' }, setup), undefined)
   t.equal(caveatFor({ id: 'one-node', subject: 'deployment/b' }, setup), undefined)
+  const claim = object('PersistentVolumeClaim', 'files', { spec: { storageClassName: 'standard' } })
+  const withClass = setUp(manifestsOf([deployment('a', { pod }), claim]), { host: 'simulator', hasPlaceholders: true })
+  t.match(caveatFor({ id: 'rollout-stuck', subject: 'deployment/a', obstacle: 'disk' }, withClass), /assumes that storageclass\/standard/)
 })
 
 t.test('it takes evidence to blame a manifest for a failed start, or to excuse a stand-in', async t => {

@@ -121,3 +121,12 @@ t.test('the assumptions name a larger cluster, a replaced volume and a replaced 
   t.notMatch(assumed(selecting({ 'kubernetes.io/os': 'linux' })), /amd64/)
   t.notMatch(assumed(requiring({ key: 'kubernetes.io/arch', operator: 'In', values: ['arm64', 'amd64'] })), /amd64/)
 })
+
+t.test('a missing class is a file share if it is named like one, and the assumptions say so', async t => {
+  const cases = { azurefile: true, 'azurefile-csi': true, 'efs-sc': true, 'standard-rwx': true, gp3: false, profiles: false, prefs: false }
+  for (const [storageClassName, isShare] of Object.entries(cases)) {
+    const { manifests, assumptions } = setupOf([withClaim({ storageClassName })])
+    t.equal(manifests.at(-1).object.provisioner.startsWith('file.'), isShare, storageClassName)
+    t.equal(/guesses that these are file shares/.test(assumptions.join('\n')), isShare)
+  }
+})

@@ -11,6 +11,8 @@ import type { Setup } from '../setup/setup.js'
 const programCauses = ['liveness-probe', 'startup-probe', 'container-exits', 'no-ready-pod', 'unexplained', 'traffic-before-listening']
 const placementCauses = ['one-node', 'one-zone']
 const placementObstacles = ['disk', 'scheduling']
+/** kabuki's own class replaces any of this name. */
+const builtInClass = 'storageclass/standard'
 const rolloutCauses = ['rollout-stuck', 'rollout-stops-all']
 
 /** Returns a sentence to append to the finding, or undefined if it rests only on the manifests. */
@@ -25,7 +27,7 @@ export function caveatFor(cause: DiagnosedCause, { manifests, placeholders, prov
   // A cause that names a probe has no workload, and any pod may be behind it.
   const inputs = (workload === undefined ? objects : [workload]).flatMap(inputsOf)
   const claims = objects.filter(object => inputs.includes(objectName(object)))
-  const supplied = [...inputs, ...claims.flatMap(inputsOf)].filter(name => placeholders.includes(name))
+  const supplied = [...inputs, ...claims.flatMap(inputsOf)].filter(name => [...placeholders, builtInClass].includes(name))
   const suspects: (string | undefined)[] = []
   if (settings.host === 'threads' && (programCauses.includes(cause.id) || cause.obstacle === 'other'))
     suspects.push(supplied.find(name => /^(secret|configmap)\//.test(name)))
@@ -35,5 +37,6 @@ export function caveatFor(cause: DiagnosedCause, { manifests, placeholders, prov
     suspects.push(owner && `volume of ${owner}`)
   }
   const suspect = suspects.find(Boolean)
+  if (suspect === builtInClass) return `This assumes that ${builtInClass} provides disks. If not, pass the real class under another name.`
   return suspect && `The placeholder ${suspect} may have caused this: pass the real one.`
 }

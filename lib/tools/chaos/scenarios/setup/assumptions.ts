@@ -45,7 +45,7 @@ export function describeCluster(
     each => each.kind === 'Deployment' && needsOwnNodes(each) && replicasOf(each) > 1 && replicasOf(each) < fewestNodes(objectName(each))
   )
   const disks = {
-    simulator: 'A claim is a disk of one node and zone, unless you make it ReadWriteMany.',
+    simulator: 'A claim is a disk of one node and zone, unless it is ReadWriteMany or its provisioner is named like a file share.',
     threads: 'A volume stays on its node. For cloud disks that attach to one node at a time, add --sim.'
   }
   const balanced = objectsOf(manifests, 'Service').filter(({ spec }) => spec?.type === 'LoadBalancer')

@@ -9,7 +9,7 @@ import { adaptIngresses, routerClass } from './ingresses.js'
 import { adaptToKubelets, needsOtherPlatform } from './node-labels.js'
 import { withoutOutsideSoftware } from './outside-software.js'
 import { earlierJobs, Placeholders, supplyPodInputs } from './placeholders.js'
-import { supplyStorage } from './storage.js'
+import { fileShareProvisioner, supplyStorage } from './storage.js'
 
 export interface Setup {
   readonly settings: ScenarioSettings
@@ -86,6 +86,7 @@ function supply(prepared: readonly PreparedManifest[], settings: ScenarioSetting
   const early = placeholders.all.map(object => ({ ...object, metadata: { ...object.metadata, annotations } }))
   const renamed = [...nodeNames].map(([old, name]) => `${old} is ${name}`)
   const hasSharedClaim = settings.host === 'simulator' && early.some(({ kind }) => kind === 'PersistentVolumeClaim')
+  const shares = placeholders.all.filter(({ provisioner }) => provisioner === fileShareProvisioner).map(objectName)
   const claimNote = hasSharedClaim ? ' Such a claim is ReadWriteMany.' : ''
   return {
     manifests: [...kept, ...[...early, ...jobs, ...classes].map(object => ({ object, file: 'a placeholder' }))],
@@ -98,6 +99,7 @@ function supply(prepared: readonly PreparedManifest[], settings: ScenarioSetting
         early.map(objectName),
         list => `These exist elsewhere, so placeholders stand for them (--no-placeholders): ${list}.${claimNote}`
       ),
+      ...about(shares, list => `From their names, kabuki guesses that these are file shares. Pass the real class of a disk: ${list}.`),
       ...about(jobs.map(objectName), list => `Earlier runs of CronJobs have left these behind (--no-placeholders): ${list}.`),
       ...about(
         otherPlatform.map(objectName),

@@ -7,6 +7,10 @@ import type { Placeholders } from './placeholders.js'
 
 const classType = 'storage.k8s.io/v1 StorageClass'
 
+const fileShareName = /azurefile|filestore|cephfs|gluster|(^|[.-])(nfs|efs|smb|cifs|rwx)\d*($|[.-])/
+/** The simulator attaches no volume of this provisioner to a node. */
+export const fileShareProvisioner = 'file.disk.kabuki.dev'
+
 export const provisionerFor = ({ host, defaultStorageClass }: ScenarioSettings): string =>
   host === 'simulator' ? 'disk.kabuki.dev' : defaultStorageClass === 'faulty' ? faultyProvisioner : 'rancher.io/local-path'
 
@@ -44,7 +48,8 @@ export function supplyStorage(
       if (fields.some(field => field in spec)) changed.add(object)
       for (const field of fields) delete spec[field]
       const name = metadata?.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec.storageClassName
-      placeholders.supply(classType, name, undefined, { provisioner: provisionerFor(settings), volumeBindingMode: 'WaitForFirstConsumer' })
+      const provisioner = settings.host === 'simulator' && fileShareName.test(name) ? fileShareProvisioner : provisionerFor(settings)
+      placeholders.supply(classType, name, undefined, { provisioner, volumeBindingMode: 'WaitForFirstConsumer' })
     }
   }
   return [...changed]
