@@ -1,6 +1,6 @@
 // Reads from a pod's spec how long its program takes, for a simulation that does not run it.
 
-import type { LifecycleHandler } from '../kinds/index.js'
+import type { LifecycleHandler, Probe } from '../kinds/index.js'
 
 export const listenAfterAnnotation = 'kabuki.dev/listen-after'
 /** Most hooks that do not simply sleep wait for connections to end. */
@@ -14,3 +14,6 @@ export function hookMs({ sleep, exec }: LifecycleHandler): number {
   const [, number = unknownHookSeconds, minutes] = sleepPattern.exec(exec?.command?.join(' ') ?? '') ?? []
   return 1_000 * (sleep?.seconds ?? Number(number) * (minutes ? 60 : 1))
 }
+
+/** Whether a liveness probe fails while its program does not listen. A command may only read a file, unless it names the pod. */
+export const needsListener = ({ exec }: Probe): boolean => exec === undefined || /localhost|127\.0\.0\.1/.test(String(exec.command))

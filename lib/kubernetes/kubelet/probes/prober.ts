@@ -2,6 +2,7 @@
 
 import { ask, delay, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
 import { decodeUtf8 } from '../../../runtime/std/index.js'
+import { needsListener } from '../../container-environment/index.js'
 import type { Container, LifecycleHandler, Pod, Probe } from '../../kinds/index.js'
 import type { IntOrString } from '../../object/index.js'
 import type { ExecResult } from '../container-runtime-interface.js'
@@ -38,7 +39,8 @@ export function* runProbe(host: PodHost, target: HandlerTarget, kind: ProbeKind,
     const response = host.runtime.runsMocks ? yield* callMock(host, target, probe, timeoutMs, 'probe') : undefined
     // Any other failure may only mean that the mock lacks this path, port or protocol.
     if (response?.statusCode === unavailableCode) return response
-    return modelledFailure(host, target, probe) ?? simulatedOutcome(target.pod, target.container.name, kind)
+    const failure = kind !== 'liveness' || needsListener(probe) ? modelledFailure(host, target, probe) : undefined
+    return failure ?? simulatedOutcome(target.pod, target.container.name, kind)
   }
   if (probe.grpc === undefined) return yield* runHandler(host, target, probe, timeoutMs, 'probe')
   const { port, service = '' } = probe.grpc

@@ -112,3 +112,14 @@ t.test('a Service is called during the faults, whatever its port is named', asyn
   const report = await simulate(t.testdir(), text, ['pod-dies'], { triesPatches: false })
   t.strictSame(idsOf(report.findings), ['one-replica:deployment/web'])
 })
+
+t.test('a liveness command restarts a slow program only if it calls its own pod, and the finding names that guess', async t => {
+  const probed = (name, ...command) =>
+    deployment(name, { container: { livenessProbe: { exec: { command }, periodSeconds: 1, failureThreshold: 1 } } })
+  const run = workload => simulate(t.testdir(), listOf(workload), ['pod-dies'], { triesPatches: false, listenAfterMs: 10_000 })
+  const reading = await run(probed('reading', 'cat', '/etc/hostname'))
+  t.equal(reading.result, 'passed')
+  t.match(reading.assumptions.join('\n'), /probe commands of deployment\/reading did not run/)
+  const calling = await run(probed('calling', 'curl', 'localhost'))
+  t.match(calling.findings, [{ id: 'liveness-probe:deployment/calling', title: /rests on a guess/ }])
+})

@@ -21,6 +21,8 @@ export function caveatFor(cause: DiagnosedCause, { manifests, placeholders, prov
   const earlierJob = placeholders.find(name => name.startsWith('job/'))
   if (cause.obstacle === 'foreign-pods' && earlierJob !== undefined)
     return `This assumes that a CronJob has left pods behind, for which the placeholder ${earlierJob} stands.`
+  if (cause.text?.includes('(the program does not listen)'))
+    return "This rests on a guess: kabuki assumes that the probe's command fails while the program does not listen."
   const workload = objects.find(object => objectName(object) === (cause.workload ?? cause.subject))
   const origin = workload && originOf(workload)
   if (origin !== undefined && rolloutCauses.includes(cause.id)) return `The controller of ${origin} may roll out differently.`

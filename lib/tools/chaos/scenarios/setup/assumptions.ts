@@ -12,6 +12,7 @@ import {
   type PreparedManifest,
   replicasOf,
   type ScenarioSettings,
+  templateOf,
   type Workload,
   workloadsOf
 } from '../application.js'
@@ -68,14 +69,22 @@ function hasOpaqueHook(workload: Workload): boolean {
   return hooks.some(hook => !isHookTimeKnown(hook))
 }
 
+const hasProbeCommand = (workload: Workload): boolean =>
+  containersOf(workload).some(each => [each.startupProbe, each.readinessProbe, each.livenessProbe].some(probe => probe?.exec))
+
 export function describePrograms(manifests: readonly PreparedManifest[], plan: ClusterPlan, { host, runtime }: ScenarioSettings): string[] {
   const hasWebhook = runtime !== 'runc' && manifests.some(isWebhookConfiguration)
   const webhook = hasWebhook ? ['A webhook admits everything while it has a ready pod (--runtime runc).'] : []
   if (host !== 'simulator') return webhook
-  const hooked = workloadsOf(manifests).filter(hasOpaqueHook).map(objectName)
+  const workloads = workloadsOf(manifests)
+  const hooked = workloads.filter(hasOpaqueHook).map(objectName)
+  const probed = workloads.filter(hasProbeCommand).map(objectName)
+  const initialized = workloads.filter(workload => templateOf(workload).spec?.initContainers?.length).map(objectName)
   return [
     `A container listens ${formatDuration(plan.listenAfterMs)} after its start (--listen-after), until SIGTERM.`,
     ...about(hooked, list => `The hooks of ${list} take ${unknownHookSeconds}s, because they contain no \`sleep N\`.`),
+    ...about(probed, list => `The probe commands of ${list} did not run. They succeed while their container listens.`),
+    ...about(initialized, list => `The init containers of ${list} succeed, whatever they wait for.`),
     ...webhook
   ]
 }

@@ -1,6 +1,6 @@
 // Sizes the cluster in which the manifests run. It has room for them, but no spare node for a pod that needs its own.
 
-import { listenAfterAnnotation } from '../../../../kubernetes/container-environment/index.js'
+import { listenAfterAnnotation, needsListener } from '../../../../kubernetes/container-environment/index.js'
 import type { Service } from '../../../../kubernetes/kinds/index.js'
 import { milliValue, parseQuantity } from '../../../../kubernetes/object/index.js'
 import type { Manifest, ManifestObject } from '../../../manifests/index.js'
@@ -102,7 +102,7 @@ export function hastenStarts(workloads: readonly Workload[]): Workload[] {
 
 function latestListenMs(workload: Workload): number {
   const limits = containersOf(workload)
-    .flatMap(({ startupProbe, livenessProbe }) => startupProbe ?? livenessProbe ?? [])
+    .flatMap(({ startupProbe, livenessProbe }) => startupProbe ?? (livenessProbe && needsListener(livenessProbe) ? livenessProbe : []))
     .map(
       ({ initialDelaySeconds = 0, periodSeconds, failureThreshold }) =>
         initialDelaySeconds + (periodSeconds || 10) * ((failureThreshold || 3) - 1)
