@@ -23,8 +23,6 @@ export interface StartCircumstances {
   readonly readsPlaceholder: boolean
   /** True if the nodes are not a guess: the user chose them, or no node could meet the pod's requirements. */
   readonly areNodesCertain: boolean
-  /** The names of the Services of the manifests whose pods have started. */
-  readonly startedServices: readonly string[]
 }
 
 /** The API server or the kubelet rejects these before any program runs. */
@@ -60,7 +58,7 @@ export function blameFor(observation: StartObservation, circumstances: StartCirc
 }
 
 function blameForProgram(pod: Pod, { detail, log }: StartObservation, circumstances: StartCircumstances): Blame {
-  const { programs, readsPlaceholder, startedServices } = circumstances
+  const { programs, readsPlaceholder } = circumstances
   const failing = failingContainers(pod)
   const exits = failing.flatMap(({ status }) => status.state?.terminated ?? status.lastState?.terminated ?? [])
   const output = [log, ...exits.map(({ message = '' }) => message)].join('\n')
@@ -73,11 +71,9 @@ function blameForProgram(pod: Pod, { detail, log }: StartObservation, circumstan
   if (programs === 'runc') return exits.some(({ reason }) => reason === 'StartError') ? 'manifest' : 'unknown'
   if (unknownHostPattern.test(`${detail}\n${output}`) || missingFilePattern.test(output)) return 'unknown'
   if (detail.includes('statuscode: 404')) return failing.some(({ container }) => isFileServer(container)) ? 'manifest' : 'stand-in'
-  const waiting = failing.find(({ container, status }) => pod.spec.initContainers?.includes(container) && status.restartCount === 0)
-  if (waiting === undefined) return 'manifest'
-  const { command, args, env } = waiting.container
-  const words = JSON.stringify([command, args, env?.map(({ value }) => value)]).split(/[^\w-]+/)
-  return startedServices.some(name => words.includes(name)) ? 'manifest' : 'unknown'
+  // An init container that is still running may wait for something outside the manifests.
+  const isWaiting = failing.some(({ container, status }) => pod.spec.initContainers?.includes(container) && status.restartCount === 0)
+  return isWaiting ? 'unknown' : 'manifest'
 }
 
 /** These stand-ins serve the same paths and ports as their real images. The others lack some. */

@@ -1,9 +1,9 @@
 // Waits for an application to start, and explains each workload that does not.
 
-import type { Event, Pod, Service } from '../../../kubernetes/kinds/index.js'
+import type { Event, Pod } from '../../../kubernetes/kinds/index.js'
 import type { TracedObject } from '../../../runtime/trace/index.js'
 import type { ManifestObject } from '../../manifests/index.js'
-import { findBlockage, findProbeRestarts, isSelectedBy, objectName, workloadName } from '../diagnosis/index.js'
+import { findBlockage, findProbeRestarts, objectName, workloadName } from '../diagnosis/index.js'
 import {
   awaitResult,
   type ExperimentApiClient,
@@ -13,7 +13,7 @@ import {
   sleep,
   type Task
 } from '../experiment/index.js'
-import { labelsOf, objectsOf, readyWithinMs, workloadsOf } from './application.js'
+import { objectsOf, readyWithinMs, workloadsOf } from './application.js'
 import { fitsNoNode } from './setup/node-labels.js'
 import { inputsOf } from './setup/placeholders.js'
 import type { Setup } from './setup/setup.js'
@@ -78,7 +78,7 @@ export function* awaitStartup(context: StartContext): Task<StartFailure[]> {
     const failures: StartFailure[] = []
     for (const [object, detail] of details) {
       const pod = pods.find(each => workloadName(each) === object && !isHealthy(each as unknown as TracedObject))
-      failures.push(yield* explainStartFailure(context, { object, detail, pod }, [...details.keys()]))
+      failures.push(yield* explainStartFailure(context, { object, detail, pod }))
     }
     return failures
   }
@@ -91,36 +91,25 @@ export function withoutWorkloads(setup: Setup, failures: readonly StartFailure[]
 
 export const isLasting = (detail: string): boolean => lastingPattern.test(detail) && !/Pull|pull/.test(detail)
 
-/** `stuck` names all workloads that have not started. */
 export function* explainStartFailure(
   { host, setup }: StartContext,
-  { object, detail, pod }: { readonly object: string; readonly detail: string; readonly pod: Pod | undefined },
-  stuck: readonly string[]
+  { object, detail, pod }: { readonly object: string; readonly detail: string; readonly pod: Pod | undefined }
 ): Task<StartFailure> {
   const manifest = objectsOf(setup.manifests).find(each => objectName(each) === object) as ManifestObject
   const placeholders = inputsOf(manifest).filter(name => /^(secret|configmap)\//.test(name) && setup.placeholders.includes(name))
   const log = pod === undefined || host.name === 'simulator' ? '' : yield* readLogs(host, pod)
-  const blame = blameFor({ detail, pod, log }, { ...circumstancesOf(setup, manifest, stuck), readsPlaceholder: placeholders.length > 0 })
+  const blame = blameFor({ detail, pod, log }, { ...circumstancesOf(setup, manifest), readsPlaceholder: placeholders.length > 0 })
   const lastLine = log.trim().split('\n').at(-1)?.slice(0, quotedLengthMax)
   const images = pod === undefined ? [] : failingContainers(pod).flatMap(({ container }) => container.image ?? [])
   return { object, blame, reason: lastLine ? `${detail}; it logged: ${lastLine}` : detail, images, placeholders }
 }
 
-function circumstancesOf(
-  { manifests, settings }: Setup,
-  manifest: ManifestObject,
-  stuck: readonly string[]
-): Omit<StartCircumstances, 'readsPlaceholder'> {
-  const started = workloadsOf(manifests).filter(workload => !stuck.includes(objectName(workload)))
-  const services = (objectsOf(manifests, 'Service') as unknown as Service[]).filter(service =>
-    started.some(workload => isSelectedBy(service, workload.metadata.namespace, labelsOf(workload)))
-  )
+function circumstancesOf({ settings }: Setup, manifest: ManifestObject): Omit<StartCircumstances, 'readsPlaceholder'> {
   const hasChosenNodes = (settings.nodes ?? settings.zones ?? settings.nodeCapacity) !== undefined || !settings.hasPlaceholders
   return {
     programs: settings.host === 'simulator' ? 'none' : settings.runtime,
     areInputsComplete: settings.runtime !== 'runc' || !settings.hasPlaceholders,
-    areNodesCertain: hasChosenNodes || fitsNoNode(manifest),
-    startedServices: services.map(({ metadata }) => metadata.name ?? '')
+    areNodesCertain: hasChosenNodes || fitsNoNode(manifest)
   }
 }
 

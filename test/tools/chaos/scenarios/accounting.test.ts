@@ -71,7 +71,7 @@ t.test('a Service without pods is broken, unless something else could supply the
     ['untested', { selector: { app: 'b' } }, role('create', 'pods')],
     ['untested', { selector: { app: 'b' } }, object('Kafka', 'k', { spec: { kafka: { replicas: 3 } } }, 'kafka.strimzi.io/v1')],
     ['untested', { selector: { app: 'b' } }, deployment('b', { replicas: 0 })],
-    ['broken', {}],
+    ['untested', {}],
     ['untested', {}, object('Endpoints', 'a')],
     ['untested', { type: 'ExternalName', externalName: 'db.example' }],
     ['broken', { type: 'ExternalName', externalName: '192.0.2.1' }]
@@ -143,10 +143,10 @@ t.test('it takes evidence to blame a manifest for a failed start, or to excuse a
     ['stand-in', { pod: running('nginx'), detail: 'Readiness probe errored: "tool": executable file not found' }],
     ['manifest', { pod: running('nginx:1.27'), detail: 'Readiness probe failed: statuscode: 404' }],
     ['stand-in', { pod: running('traefik/whoami'), detail: 'Readiness probe failed: statuscode: 404' }],
-    ['manifest', { pod: waitingFor('backend') }],
+    ['unknown', { pod: waitingFor('backend') }],
     ['unknown', { pod: waitingFor('db.example') }]
   ]
-  const usual = { programs: 'stand-in', areInputsComplete: true, startedServices: ['backend'] }
+  const usual = { programs: 'stand-in', areInputsComplete: true }
   for (const [blame, observation, circumstances] of cases)
     t.equal(blameFor({ detail: '', log: '', ...observation }, { ...usual, ...circumstances }), blame, observation.detail ?? observation.log)
 })

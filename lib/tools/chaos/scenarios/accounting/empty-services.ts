@@ -13,7 +13,7 @@ export function explainEmptyService(service: Service, objects: readonly Manifest
   const name = serviceName(service)
   const neighbours = objects.filter(({ metadata }) => (metadata.namespace ?? 'default') === (service.metadata.namespace ?? 'default'))
   if (service.spec.type === 'ExternalName') return explainExternalName(service, ledger)
-  if (hasOwnEndpoints(service)) return explainMissingSelector(service, objects, neighbours, ledger)
+  if (hasOwnEndpoints(service)) return explainMissingSelector(service, neighbours, ledger)
   const owner = neighbours.find(object => podSpecOf(object) && selectsPodsOf(service, object))
   if (owner !== undefined && isJob(owner))
     return ledger.untested(name, `${name} selects the pods of ${objectName(owner)}, which end by themselves.`)
@@ -48,25 +48,15 @@ function explainExternalName(service: Service, ledger: Ledger): void {
   ledger.broken(name, { cause: 'dead-service', text, evidence: [`externalName is ${externalName}`] })
 }
 
-function explainMissingSelector(
-  service: Service,
-  objects: readonly ManifestObject[],
-  neighbours: readonly ManifestObject[],
-  ledger: Ledger
-): void {
+function explainMissingSelector(service: Service, neighbours: readonly ManifestObject[], ledger: Ledger): void {
   const name = serviceName(service)
-  const isNamesake = ({ metadata }: ManifestObject): boolean => metadata.name === service.metadata.name
   const hasEndpoints = neighbours.some(
     object =>
-      (object.kind === 'Endpoints' && isNamesake(object)) ||
+      (object.kind === 'Endpoints' && object.metadata.name === service.metadata.name) ||
       (object.kind === 'EndpointSlice' && object.metadata.labels?.['kubernetes.io/service-name'] === service.metadata.name)
   )
   if (hasEndpoints) return ledger.untested(name, `${name} leads to addresses outside the manifests, which kabuki does not call.`)
-  const workload = neighbours.find(object => isWorkload(object) && isNamesake(object))
-  if (workload === undefined || isAllowed(objects, /create|update|patch/, /^endpoint(slice)?s$/))
-    return ledger.untested(name, `${name} has no selector, and nothing wrote its endpoints.`)
-  const text = `${name} has neither a selector nor endpoints, so every call to it fails. From its name, kabuki guesses that it should select the pods of ${objectName(workload)}.`
-  ledger.broken(name, { cause: 'dead-service', text })
+  ledger.untested(name, `${name} has no selector, and nothing wrote its endpoints. Add a selector, or pass what writes them.`)
 }
 
 /** Says what else could create or label the pods of the Service. */

@@ -64,7 +64,7 @@ function* awaitPods(context: StartContext, running: Map<string, ManifestObject>,
       if (own.some(hasStarted) || ownEvents.some(showsStart)) ledger.exercised(object)
       else if (waitedMs < (isLasting(detail) ? lastingMs : readyWithinMs([], setup.settings))) continue
       else {
-        const failure = yield* explainStartFailure(context, { object, detail, pod: own[0] }, [])
+        const failure = yield* explainStartFailure(context, { object, detail, pod: own[0] })
         recordStartFailure(ledger, failure, setup.settings)
       }
       running.delete(object)
