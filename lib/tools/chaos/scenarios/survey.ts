@@ -120,7 +120,7 @@ export function* surveyApplication(host: ExperimentHost, setup: Setup): Task<Sur
     findObjectsWithoutEffect([...setup.written, ...created], ledger)
     yield* install(webhooks, context)
     const application = { ...found, manifests: needed, startupMs: readyMs - startedMs }
-    return { application, causes: [], warnings, entries: ledger.entries, assumptions: ledger.assumptions }
+    return { application, causes: [], warnings: [...new Set(warnings)], entries: ledger.entries, assumptions: ledger.assumptions }
   } catch (error) {
     return { causes: [], warnings, error: (error as Error).message }
   }
@@ -191,11 +191,7 @@ function* inspect(host: ExperimentHost, client: ExperimentApiClient, inspection:
     secrets: yield* client.listAll<Secret>('secrets'),
     isSimulated: ({ image = '' }) => host.name === 'simulator' || inspection.setup.simulatedImages.includes(image)
   }
-  yield* checkDependencies(
-    check,
-    inputs,
-    routes.map(route => route.host)
-  )
+  yield* checkDependencies(check, inputs)
   const routed = routes.filter(({ service }) => !hasOwnProbe(service, settings))
   const probes = withIntervals(host, [...chosen, ...ingressProbes(routed, host.name === 'threads' ? { timeout: '3s' } : {})], inspection)
   const budgets = yield* client.listAll<PodDisruptionBudget>('poddisruptionbudgets')

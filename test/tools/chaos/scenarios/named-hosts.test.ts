@@ -1,9 +1,8 @@
 // Tests which hosts are read from a container, which Service each one means, and which request matches an Ingress's route.
 
 import t from 'tap'
-import { findNamedService } from '../../../../lib/tools/chaos/scenarios/accounting/host-classes.js'
 import { routesOf } from '../../../../lib/tools/chaos/scenarios/accounting/ingress-routes.js'
-import { findNamedHosts } from '../../../../lib/tools/chaos/scenarios/accounting/named-hosts.js'
+import { findNamedHosts, findNamedService } from '../../../../lib/tools/chaos/scenarios/accounting/named-hosts.js'
 
 const hostsIn = (env, container = {}) =>
   findNamedHosts({ name: 'main', ...container }, new Map(Object.entries(env)), String).map(({ host, port }) => `${host}:${port ?? '?'}`)

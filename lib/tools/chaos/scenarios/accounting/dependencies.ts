@@ -7,9 +7,8 @@ import { firstNames } from '../../../../runtime/std/index.js'
 import { objectName, serviceName, workloadName } from '../../diagnosis/index.js'
 import { runConcurrently, type Task } from '../../experiment/index.js'
 import type { ProbeCallResult } from '../../probe/index.js'
-import { findNamedService, isBuiltInHost } from './host-classes.js'
 import type { Mistake } from './ledger.js'
-import { findNamedHosts, type NamedHost } from './named-hosts.js'
+import { findNamedHosts, findNamedService, isBuiltInHost, type NamedHost } from './named-hosts.js'
 import { callUntilAnswered, type NetworkCheck } from './network-check.js'
 import { dependsOnCluster, isInOwnNamespace, peersOn, policiesFor } from './policies.js'
 import { portNumberOf, targetOf } from './target-ports.js'
@@ -27,12 +26,10 @@ interface PodHost extends NamedHost {
   readonly isUnmodelled: boolean
 }
 
-interface Call extends Pick<NamedHost, 'host'> {
+interface Dependency extends PodHost {
   readonly pod: Pod
   readonly service: Service
 }
-
-type Dependency = PodHost & Call
 
 const listedNamesMax = 4
 const listedHostsMax = 50
@@ -49,8 +46,7 @@ function isOnlyUdp({ spec }: Service, port: number | undefined): boolean {
   return matching.length > 0 && !matching.some(isTcp)
 }
 
-/** `routedHosts` are those that an Ingress has served. */
-export function* checkDependencies(check: NetworkCheck, inputs: PodInputs, routedHosts: readonly string[]): Task<void> {
+export function* checkDependencies(check: NetworkCheck, inputs: PodInputs): Task<void> {
   const { ledger, pods } = check
   const uncalled = new Set<string>()
   const unmodelled = new Set<string>()
@@ -65,20 +61,17 @@ export function* checkDependencies(check: NetworkCheck, inputs: PodInputs, route
       const address = `${named.host}:${named.port}`
       if (service !== undefined && isCalled(check, { ...named, pod, service })) {
         if (dependencies.get(address)?.isInherited !== false) dependencies.set(address, { ...named, pod, service })
-      } else if (!named.isUnmodelled && label !== undefined && !routedHosts.includes(label)) uncalled.add(label)
+      } else if (!named.isUnmodelled && label !== undefined) uncalled.add(label)
     }
     if (dependencies.size > 0) ledger.assume('A pod needs each Service that its variables or commands name (--accept).')
     if (hosts.length === 0 || !(yield* checkDns(check, pod, [...dependencies.values()]))) continue
     yield* runConcurrently([...dependencies.values()].map(dependency => checkDependency(check, dependency)))
   }
   const list = (names: ReadonlySet<string>): string => firstNames([...names], listedHostsMax)
-  if (unmodelled.size > 0) warn(check, `Simulated containers run no commands, so these dependencies were not tested: ${list(unmodelled)}.`)
-  if (uncalled.size > 0) warn(check, `Pods name hosts that were not called: ${list(uncalled)}.`)
-  if (check.policies.length > 0) warn(check, 'NetworkPolicies were tested only for the Services that pods name.')
-}
-
-function warn({ warnings }: NetworkCheck, text: string): void {
-  if (!warnings.includes(text)) warnings.push(text)
+  if (unmodelled.size > 0)
+    check.warnings.push(`Simulated containers run no commands, so these dependencies were not tested: ${list(unmodelled)}.`)
+  if (uncalled.size > 0) check.warnings.push(`Pods name hosts that were not called: ${list(uncalled)}.`)
+  if (check.policies.length > 0) check.warnings.push('NetworkPolicies were tested only for the Services that pods name.')
 }
 
 function recordGuess({ ledger }: NetworkCheck, pod: Pod, mistake: Omit<Mistake, 'cause'>): void {
@@ -97,14 +90,13 @@ function hostsOf(pod: Pod, pods: readonly Pod[], { configMaps, secrets, isSimula
     object.metadata.name === name && object.metadata.namespace === pod.metadata.namespace
   const sources = { configMap: (name: string) => configMaps.find(named(name)), secret: (name: string) => secrets.find(named(name)) }
   const facts = { nodeName: '', hostIp: pod.status?.hostIP ?? '', podIp: pod.status?.podIP ?? '', allocatable: {} }
-  const aliases = (pod.spec.hostAliases ?? []).flatMap(({ hostnames }) => hostnames ?? [])
   const neighbours = pods.filter(other => other.metadata.namespace === pod.metadata.namespace && workloadName(other) !== workloadName(pod))
   const shared = new Set(neighbours.flatMap(containersOf).flatMap(({ envFrom = [] }) => envFrom.map(sourceKey)))
   const environmentOf = (container: Container): Record<string, string> => {
     const built = buildEnvironment(pod, container, {}, sources, facts)
     return built.ok ? built.env : {}
   }
-  const hosts = containersOf(pod).flatMap(container => {
+  return containersOf(pod).flatMap(container => {
     const env = environmentOf(container)
     const own = environmentOf({ ...container, envFrom: container.envFrom?.filter(source => !shared.has(sourceKey(source))) ?? [] })
     return findNamedHosts(container, new Map(Object.entries(env)), text => expandVariables(text, env)).map(each => ({
@@ -113,7 +105,6 @@ function hostsOf(pod: Pod, pods: readonly Pod[], { configMaps, secrets, isSimula
       isUnmodelled: each.variable === undefined && isSimulated(container)
     }))
   })
-  return hosts.filter(({ host }) => !aliases.includes(host))
 }
 
 const sourceKey = ({ configMapRef, secretRef }: NonNullable<Container['envFrom']>[number]): string =>
@@ -123,8 +114,10 @@ const sourceKey = ({ configMapRef, secretRef }: NonNullable<Container['envFrom']
 function resolveHosts({ pods, backends }: NetworkCheck, pod: Pod, inputs: PodInputs) {
   const blank = (secret: Secret): Secret => ({ ...secret, data: Object.fromEntries(Object.keys(secret.data ?? {}).map(key => [key, ''])) })
   const printable = new Set(hostsOf(pod, [], { ...inputs, secrets: inputs.secrets.map(blank) }).map(({ host }) => host))
+  const aliases = (pod.spec.hostAliases ?? []).flatMap(({ hostnames }) => hostnames ?? [])
   return hostsOf(pod, pods, inputs).flatMap(named => {
-    const service = findNamedService(named.host, pod.metadata.namespace ?? 'default', [...backends.keys()])
+    const services = aliases.includes(named.host) ? [] : [...backends.keys()]
+    const service = findNamedService(named.host, pod.metadata.namespace ?? 'default', services)
     if (service === undefined && isBuiltInHost(named.host)) return []
     return { ...named, service, label: printable.has(named.host) ? named.host : service?.metadata.name }
   })
@@ -142,14 +135,19 @@ function checkProbeHosts(check: NetworkCheck, pod: Pod): void {
   const probes = containersOf(pod).flatMap(each => [each.startupProbe, each.readinessProbe, each.livenessProbe])
   for (const host of probes.flatMap(probe => (probe?.httpGet ?? probe?.tcpSocket)?.host || [])) {
     const service = findNamedService(host, pod.metadata.namespace ?? 'default', [...check.backends.keys()])
-    if (service === undefined && !isBuiltInHost(host)) warn(check, `A probe of ${name} calls ${host}, whose failure was not tested.`)
+    if (service === undefined && !isBuiltInHost(host))
+      check.warnings.push(`A probe of ${name} calls ${host}, whose failure was not tested.`)
     if (service === undefined) continue
     const text = `A probe of ${name} has the host ${host}, but a kubelet cannot look up Services. Remove \`host\`, or use a command.`
     check.ledger.broken(name, { cause: 'unreachable-dependency', part: serviceName(service), text })
   }
 }
 
-const callFrom = (check: NetworkCheck, { pod, service, host }: Call, port: number): Task<ProbeCallResult> =>
+const callFrom = (
+  check: NetworkCheck,
+  { pod, service, host }: Pick<Dependency, 'pod' | 'service' | 'host'>,
+  port: number
+): Task<ProbeCallResult> =>
   callUntilAnswered(check.host, service, {
     port,
     host,
@@ -169,7 +167,8 @@ function* checkDns(check: NetworkCheck, pod: Pod, dependencies: readonly Depende
         part: 'dns',
         text: `${fact}, but asks its node's DNS, which does not know Services. Set dnsPolicy: ${fix}.`
       })
-    } else if (dependencies.length > 0) warn(check, `${name} does not ask the cluster's DNS, so its calls to Services were not tested.`)
+    } else if (dependencies.length > 0)
+      check.warnings.push(`${name} does not ask the cluster's DNS, so its calls to Services were not tested.`)
     return false
   }
   const policies = policiesFor(pod, 'Egress', check.policies)
@@ -179,7 +178,7 @@ function* checkDns(check: NetworkCheck, pod: Pod, dependencies: readonly Depende
   if (failedAt !== 'lookup') return true
   const fact = `${name} cannot look up names, because ${firstNames(policies.map(objectName), listedNamesMax)} blocks DNS`
   const mayMatchOwnDns = !peersOn(policies, 'Egress', dnsPort).every(isInOwnNamespace)
-  if (mayMatchOwnDns || needed === undefined) warn(check, `${fact} here, so its calls were not tested.`)
+  if (mayMatchOwnDns || needed === undefined) check.warnings.push(`${fact} here, so its calls were not tested.`)
   else recordGuess(check, pod, { part: 'dns', text: `${fact}, although it names ${serviceName(needed.service)} in ${needed.source}.` })
   return false
 }
@@ -238,7 +237,7 @@ function recordFailure(check: NetworkCheck, dependency: Dependency, result: Prob
   const peers = [...peersOn(egress, 'Egress', port), ...peersOn(ingress, 'Ingress', port)]
   const policies = firstNames([...new Set([...egress, ...ingress].map(objectName))], listedNamesMax)
   const fact = `${name} names ${called} in ${source}, but cannot reach it`
-  const untested = (reason: string): void => warn(check, `${fact} here, so that call was not tested. ${reason}`)
+  const untested = (reason: string): void => void check.warnings.push(`${fact} here, so that call was not tested. ${reason}`)
   if (!hasTimedOut || policies === '') return untested(`It failed with: ${result.why}.`)
   if (dependency.isInherited) return untested(`It shares that variable with another workload, so ${policies} may block it on purpose.`)
   if (peers.some(dependsOnCluster)) return untested(`An ipBlock or a namespace's label in ${policies} may allow it in your cluster.`)

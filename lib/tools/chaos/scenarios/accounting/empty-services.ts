@@ -5,7 +5,7 @@ import { getOwn } from '../../../../runtime/std/index.js'
 import type { ManifestObject } from '../../../manifests/index.js'
 import { hasOwnEndpoints, isSelectedBy, objectName, serviceName } from '../../diagnosis/index.js'
 import { isCustomResource, isJob, isWorkload, podLabelsOf, podSpecOf } from '../application.js'
-import { isRoute, mayRunPods } from './account.js'
+import { mayRunPods } from './account.js'
 import type { Ledger } from './ledger.js'
 
 /** `objects` are all objects of the manifests, including those that did not run. */
@@ -62,7 +62,7 @@ function explainMissingSelector(service: Service, neighbours: readonly ManifestO
 /** Says what else could create or label the pods of the Service. */
 function findSupplier(service: Service, objects: readonly ManifestObject[], neighbours: readonly ManifestObject[]): string | undefined {
   const selector = Object.entries(service.spec.selector ?? {})
-  const resource = neighbours.find(object => isCustomResource(object) && !isRoute(object) && mayRunPods(object))
+  const resource = neighbours.find(object => isCustomResource(object) && mayRunPods(object))
   if (resource !== undefined) return `the operator of ${objectName(resource)} may create them`
   // A program adds labels such as its role. It does not correct those of its template.
   const lacksOnlyAddedLabels = neighbours.filter(isWorkload).some(workload => {
