@@ -15,5 +15,5 @@ export function hookMs({ sleep, exec }: LifecycleHandler): number {
   return 1_000 * (sleep?.seconds ?? Number(number) * (minutes ? 60 : 1))
 }
 
-/** Whether a liveness probe fails while its program does not listen. A command may only read a file, unless it names the pod. */
+/** Whether a liveness probe fails until its program listens. A command does only if it names the pod itself. */
 export const needsListener = ({ exec }: Probe): boolean => exec === undefined || /localhost|127\.0\.0\.1/.test(String(exec.command))

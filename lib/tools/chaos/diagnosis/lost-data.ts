@@ -1,5 +1,5 @@
-// Guesses whether a pod keeps a database's files in an emptyDir, or in no volume. A yes becomes a finding, so it needs the
-// image, port or directory of a database. A cache does not count, and Redis is one unless it is told to persist its data.
+// Guesses whether a pod keeps a database's files in an emptyDir, or in no volume. A yes becomes a finding, so it needs
+// the image, port or directory of a database. A cache does not count, and Redis is one unless it is told to persist.
 
 import type { Container, PodSpec } from '../../../kubernetes/kinds/index.js'
 

@@ -37,7 +37,7 @@ const routingGroup =
 export const isRoute = ({ apiVersion, kind }: Pick<ManifestObject, 'apiVersion' | 'kind'>): boolean =>
   kind === 'Ingress' || (routingGroup.test(apiVersion) && /^(VirtualService|VirtualServer|HTTPProxy|Mapping)$|Route(TCP|UDP)?$/.test(kind))
 
-/** Whether a custom resource asks for pods. A policy only mentions containers, and the replicas of a topic are no pods. */
+/** Whether a custom resource asks for pods. A policy only mentions containers, and a topic has other replicas. */
 export function mayRunPods({ spec }: ManifestObject): boolean {
   if (spec?.rules !== undefined || spec?.partitions !== undefined) return false
   return /"(image|imageName)":"|"(replicas|instances)":\d|"(workloadRef|chart|chartRef)":/.test(JSON.stringify(spec ?? {}))
