@@ -30,9 +30,9 @@ steps:
   const [file, junit, trace] = ['x.yaml', 'junit.xml', 'x.trace'].map(name => path.join(directory, name))
   const { code, stdout } = await kabuki('chaos', 'run', file, '--junit', junit, '--trace', trace, '-o', 'json')
   const { checks } = JSON.parse(stdout)
-  t.strictSame([code, ...checks.map(({ result }) => result)], [1, 'passed', 'passed', 'passed', 'passed', 'failed', 'skipped'])
+  t.strictSame([code, ...checks.map(({ result }) => result)], [1, 'passed', 'passed', 'passed', 'passed', 'failed'])
   t.equal(checks[4].detail, 'it did not exit within 1.0s\nslow')
-  t.match(readFileSync(junit, 'utf8'), /tests="6" failures="1"/)
+  t.match(readFileSync(junit, 'utf8'), /tests="5" failures="1"/)
   const records = new TraceReader().parseChunk(readFileSync(trace, 'utf8'))
   t.ok(records.some(record => record.what === 'deed' && record.deed === 'kill'))
 

@@ -4,7 +4,7 @@ import '../long-only.js'
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { skipUnlessLong } from '../long.js'
-import { command, runNode, TestCluster } from './cli-cluster-harness.js'
+import { command, runUndisturbed, TestCluster } from './cli-cluster-harness.js'
 
 const options = { skip: skipUnlessLong, timeout: 300_000 }
 const base = `manifests:
@@ -46,7 +46,7 @@ steps:
   - fault: { action: kill, targets: ['control-*,worker-*'] }
   - wait: { writes: 10 }`
   })
-  const run = (file, ...flags) => runNode([command, 'chaos', 'run', `${directory}/${file}`, '--data-dir', cluster.dataDir, ...flags])
+  const run = (file, ...flags) => runUndisturbed([command, 'chaos', 'run', `${directory}/${file}`, '--data-dir', cluster.dataDir, ...flags])
   const safe = await run('safe.yaml')
   t.equal(safe.code, 0, safe.stdout + safe.stderr)
   const lossy = await run('lossy.yaml', '-o', 'json', '--html', `${directory}/page.html`)
@@ -66,7 +66,7 @@ t.test('containers that run no commands give no verdict', options, async t => {
   const directory = t.testdir({
     'x.yaml': `${base}  within: 1s\ncluster: { runtime: simulated, nodes: 1, stores: 1 }\nsteps: [{ wait: 5s }]`
   })
-  const run = (...flags) => runNode([command, 'chaos', 'run', `${directory}/x.yaml`, ...flags])
+  const run = (...flags) => runUndisturbed([command, 'chaos', 'run', `${directory}/x.yaml`, ...flags])
   t.match(await run(), { code: 2, stderr: /simulated\s+containers/ })
   t.match(await run('--sim'), { code: 2, stderr: /remove\s+--sim/ })
 })
@@ -82,8 +82,10 @@ steps:
   - { wait: { failover: true }, within: 4s }
   - { wait: { writes: 10 }, within: 20s }`
   })
-  const { code, stdout } = await runNode([command, 'chaos', 'run', `${directory}/x.yaml`, '--history', directory])
-  t.equal(code, 0, stdout)
+  const { code, stdout } = await runUndisturbed([command, 'chaos', 'run', `${directory}/x.yaml`, '--history', directory])
+  t.equal(code, 2, stdout)
+  t.match(stdout, /ended\s+before\s+a\s+failover/)
+  t.notMatch(stdout, /FAILED|healthy again/)
   t.match(stdout, /no failover happened within 4.0s.*no failover happened during the partition/s)
   t.match(JSON.parse(readFileSync(`${directory}/x.json`, 'utf8')), [{ index: 0, time: 0, type: 'invoke', f: 'add' }, { type: 'ok' }])
 })
@@ -113,7 +115,7 @@ done`
   })
   for (const [index, [mistake, code, stdout]] of mistakes.entries())
     t.match(
-      await runNode([command, 'chaos', 'run', `${directory}/${index}.yaml`, '--data-dir', cluster.dataDir, '--out', directory]),
+      await runUndisturbed([command, 'chaos', 'run', `${directory}/${index}.yaml`, '--data-dir', cluster.dataDir, '--out', directory]),
       { code, stdout },
       mistake
     )

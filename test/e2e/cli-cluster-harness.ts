@@ -247,6 +247,16 @@ export function runNode(args: readonly string[], env: Record<string, string> = {
   return run(process.execPath, args, env, timeoutMs)
 }
 
+const undisturbedTriesMax = 5
+
+/** Runs `chaos run` again while it reports that this machine stood still, which leaves a data check without a verdict. */
+export async function runUndisturbed(args: readonly string[], env: Record<string, string> = {}): Promise<Output> {
+  for (let tries = 1; ; tries++) {
+    const output = await runNode(args, env)
+    if (output.code !== 2 || !/stood\s+still/.test(output.stderr) || tries === undisturbedTriesMax) return output
+  }
+}
+
 const pauseMs = { first: 50, longest: 400, longestBusy: 5_000, growth: 1.3 }
 
 /**

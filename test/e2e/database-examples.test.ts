@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import t from 'tap'
 import { skipUnlessLong } from '../long.js'
 import { fuseSkipReason } from '../root.js'
-import { command, runNode } from './cli-cluster-harness.js'
+import { command, runUndisturbed } from './cli-cluster-harness.js'
 import { containerSkipReason } from './containers/host-requirements.js'
 
 const folder = 'examples/databases'
@@ -38,8 +38,8 @@ t.test(
     execSync(`sh ${folder}/image.sh | '${process.execPath}' '${command}' image load`, { env: { ...process.env, ...env }, stdio: 'pipe' })
     for (const [file, finding] of Object.entries(findings)) {
       const skip = !/^etcd|sentinel/.test(file) && fuseSkipReason()
-      await t.test(file, { skip, timeout: 180_000 }, async t => {
-        const { code, stdout } = await runNode([command, 'chaos', 'run', `${folder}/${file}`, '-o', 'json'], env)
+      await t.test(file, { skip, timeout: 600_000 }, async t => {
+        const { code, stdout } = await runUndisturbed([command, 'chaos', 'run', `${folder}/${file}`, '-o', 'json'], env)
         const { workload, errors } = JSON.parse(stdout)
         t.strictSame([code, errors], [finding ? 1 : 0, []])
         t.match(workload, finding ? { result: 'failed', summary: finding } : { result: 'passed' })
@@ -49,7 +49,10 @@ t.test(
     await t.test('the scenarios hit the primary that an operator has created, until it has failed over', { timeout: 600_000 }, async t => {
       const directory = t.testdir({ 'app.json': JSON.stringify(operatorManifests), 'workload.json': JSON.stringify(operatorWorkload) })
       const flags = ['--runtime', 'runc', '--workload', `${directory}/workload.json`, '--scenarios', 'replica-lag,partition,api-down']
-      const { stdout } = await runNode([command, 'chaos', 'run', `${directory}/app.json`, ...flags, '--out', directory, '-o', 'json'], env)
+      const { stdout } = await runUndisturbed(
+        [command, 'chaos', 'run', `${directory}/app.json`, ...flags, '--out', directory, '-o', 'json'],
+        env
+      )
       const { findings, scenarios, errors } = JSON.parse(stdout)
       t.strictSame([errors, findings.map(({ id }) => id).sort()], [[], ['lost-writes:partition', 'lost-writes:replica-lag']])
       for (const { report } of scenarios.slice(0, 2))

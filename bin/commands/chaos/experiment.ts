@@ -26,7 +26,7 @@ import { controlsOf, readExperimentFile, runAndJudge, SimulationRecording } from
 import { exitCodeOf } from '../../../lib/tools/findings/index.js'
 import { TraceFile } from '../../format/trace-file.js'
 import { Interruption } from '../../interrupt-signals.js'
-import { describeError, exitWhenWritten, printError, write, writeError } from '../../output.js'
+import { describeError, exitWhenWritten, printError, write } from '../../output.js'
 import { Progress } from '../../progress.js'
 import { readAcceptedIds, replayCommand, writeAcceptedIds } from '../findings.js'
 import { downloadTrace } from '../trace.js'
@@ -89,13 +89,17 @@ export async function runExperiment(file: string, options: ExperimentOptions): P
   exitWhenWritten() // Interrupted connections may keep the process alive.
 }
 
+/** Scripts read errors from standard error. A terminal that also shows the text report would have them twice. */
+export function printErrors(errors: readonly string[], hasText: boolean): void {
+  if (!(hasText && process.stdout.isTTY && process.stderr.isTTY)) for (const error of errors) printError(error)
+}
+
 function printReport(report: JudgedReport, { output, junit, html }: ExperimentOptions): void {
   process.exitCode = exitCodeOf('chaos', report.result)
-  const hasStarted = report.checks.some(({ result }) => result !== 'skipped') || report.tookMs > 0
-  for (const error of report.errors) printError(error)
+  const hasText = output !== 'json' && report.checks.length > 0 // A file that was rejected has no checks.
+  printErrors(report.errors, hasText)
   if (output === 'json') write(`${JSON.stringify({ ...report, timeline: undefined }, null, 2)}\n`)
-  else if (hasStarted) write(`${reportLines(report, reportWidth).join('\n')}\n`)
-  else if (report.files !== undefined) writeError(`Logs, events and the trace are in ${report.files}\n`)
+  if (hasText) write(`${reportLines(report, reportWidth).join('\n')}\n`)
   try {
     if (junit !== undefined && path.resolve(junit) !== path.resolve(report.file)) writeFileSync(junit, formatJunitReport(report))
     if (html !== undefined && path.resolve(html) !== path.resolve(report.file))

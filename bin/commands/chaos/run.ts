@@ -64,8 +64,7 @@ export async function chaosRun(options: ChaosRunOptions): Promise<void> {
     }
   })
   const judgement = await observeRun(target, async ({ findDisturbance, save }) => {
-    await run.run().finally(() => progress.end())
-    run.excuse(await findDisturbance())
+    await run.run(findDisturbance).finally(() => progress.end())
     const judged = judge(
       violationFindings(run.violations, replayCommand({ '--seed': String(seed) })),
       acceptedIds,
@@ -89,8 +88,9 @@ function writeHistory(
   { history: requestedDirectory, ...options }: ChaosRunOptions,
   { recorder, isSettled }: ChaosRound,
   seed: number,
-  { violations }: LiveRun
+  run: LiveRun
 ): string[] {
+  const violations = [...run.violations, ...run.excused]
   if (requestedDirectory === undefined && violations.length === 0) return []
   const directory = path.resolve(requestedDirectory ?? outFolderOf(options))
   mkdirSync(directory, { recursive: true, mode: 0o700 })
@@ -161,7 +161,7 @@ function verdictLines(
   isChecked: boolean
 ): string[] {
   const { probers, workloadCount, undecidedReason } = run
-  const recoveredLine = `your Deployments and StatefulSets have recovered (${workloadCount})`
+  const recoveredLine = `your Deployments, StatefulSets and DaemonSets have recovered (${workloadCount})`
   const successLine = isChecked
     ? 'no guarantee was violated; all faults are healed'
     : 'all faults are healed; add --check to check the API’s guarantees'

@@ -5,7 +5,7 @@ import * as path from 'node:path'
 import { resolveImage } from '../../../lib/containers/images/index.js'
 import { loadSimulatorHost } from '../../../lib/hosts/simulator/node/index.js'
 import { quoteShellArg } from '../../../lib/hosts/threads/index.js'
-import { formatCount, formatDuration, toPrintable, wrapText } from '../../../lib/runtime/std/index.js'
+import { formatCount, formatDuration } from '../../../lib/runtime/std/index.js'
 import { seedDefault } from '../../../lib/tools/chaos/experiment/index.js'
 import { loadWorkload, readApplication, runScenarios, traceFileIn } from '../../../lib/tools/chaos/runner/index.js'
 import {
@@ -28,11 +28,11 @@ import { isInstalled } from '../../../lib/tools/manifests/index.js'
 import { describeSource } from '../../../lib/tools/manifests/node/index.js'
 import { formatTable } from '../../format/table.js'
 import { Interruption } from '../../interrupt-signals.js'
-import { describeError, exitWhenWritten, printError, write, writeError } from '../../output.js'
+import { describeError, exitWhenWritten, write, writeError } from '../../output.js'
 import { Progress } from '../../progress.js'
 import { readAcceptedIds, replayCommand, writeAcceptedIds } from '../findings.js'
 import { createReader, outFolderOf } from './common-options.js'
-import { type ExperimentOptions, reportWidth } from './experiment.js'
+import { type ExperimentOptions, printErrors, reportWidth } from './experiment.js'
 import { startExperimentCluster } from './experiment-cluster.js'
 
 export interface ScenarioOptions extends ExperimentOptions {
@@ -184,20 +184,20 @@ async function execute(
   })
 }
 
-function printReport(title: string, report: ScenariosReport, { output, html, junit, save, verbose = false }: ScenarioOptions): void {
+function printReport(title: string, report: ScenariosReport, options: ScenarioOptions): void {
+  const { output, html, junit, save, verbose = false } = options
   const runs = report.scenarios.map(scenario => scenario.report)
   const format = (isVerbose: boolean): string => `${scenariosText(report, { width: reportWidth, isVerbose, formatTable })}\n`
-  for (const error of report.errors) printError(error)
+  const hasStarted = report.host !== undefined || report.isInterrupted
+  printErrors(report.errors, hasStarted && output !== 'json')
   if (save !== undefined && runs.length > 0)
     writeError(
       `saved ${formatCount(runs.length + report.scenarios.flatMap(({ otherRuns }) => otherRuns).length, 'experiment')} in ${save}\n`
     )
   if (output === 'json') write(`${JSON.stringify(report, (key, value) => (key === 'timeline' ? undefined : value), 2)}\n`)
-  else if (runs.length > 0 || report.result === 'failed' || report.isInterrupted) write(format(verbose))
-  else if (report.files !== undefined) writeError(`Logs, events and the trace are in ${report.files}\n`)
-  if (output !== 'json' && runs.length === 0 && report.errors.some(error => error.includes('does not start')))
-    writeError(`${wrapText(`Assumptions: ${toPrintable(report.assumptions?.join(' ') ?? '')}`, reportWidth)}\n`)
+  else if (hasStarted) write(format(verbose))
   if (junit !== undefined) writeFileSync(junit, formatScenariosJunit(title, report))
   if (html !== undefined) writeFileSync(html, scenariosHtml(title, report))
-  if (report.files !== undefined) writePrivateFile(path.join(report.files, 'report.txt'), format(true))
+  const folder = report.files ?? (hasStarted && report.result !== 'passed' ? outFolderOf(options) : undefined)
+  if (folder !== undefined) writePrivateFile(path.join(folder, 'report.txt'), format(true))
 }

@@ -13,6 +13,7 @@ const sampleMs = 50
 const stallMsMax = 1_000
 const windowMs = 3_000
 const waitingShareMax = 0.5
+const overloadsMax = 10_000
 const workMs = 30
 const measureMsMax = 300
 /** Below this share of a core, timeouts of a few seconds begin to expire. */
@@ -42,25 +43,35 @@ function startMeter(readMs: () => number): () => { readonly countedMs: number; r
   return () => ({ countedMs: readMs() - beforeMs, elapsedMs: performance.now() - startedMs })
 }
 
-/** The function that this returns stops watching, and describes the last overload, unless that ended more than `withinLastMs` ago. */
-export function watchForOverload(): (withinLastMs?: number) => string | undefined {
-  let overload: { readonly text: string; readonly atMs: number } | undefined
+/** Its times are those of `performance.now()`. */
+interface Overload {
+  readonly text: string
+  readonly fromMs: number
+  readonly untilMs: number
+  readonly isStall: boolean
+}
+
+/** Watches until the signal is aborted. The function that this returns lists the overloads so far. */
+export function watchForOverload(signal: AbortSignal): () => readonly Overload[] {
+  const overloads: Overload[] = []
   let lastMs = performance.now()
   let window = { sinceMs: lastMs, read: startMeter(threadWaitedMs) }
-  const sample = (): void => {
+  const sample = (): readonly Overload[] => {
     const nowMs = performance.now()
-    if (nowMs - lastMs > stallMsMax) overload = { text: `stood still for ${formatDuration(nowMs - lastMs)}`, atMs: nowMs }
+    if (nowMs - window.sinceMs >= windowMs) {
+      if (window.read().countedMs > waitingShareMax * windowMs)
+        overloads.push({ text: 'spent most of its time waiting for a core', fromMs: window.sinceMs, untilMs: nowMs, isStall: false })
+      window = { sinceMs: nowMs, read: startMeter(threadWaitedMs) }
+    }
+    if (nowMs - lastMs > stallMsMax)
+      overloads.push({ text: `stood still for ${formatDuration(nowMs - lastMs)}`, fromMs: lastMs, untilMs: nowMs, isStall: true })
+    overloads.splice(0, overloads.length - overloadsMax)
     lastMs = nowMs
-    if (nowMs - window.sinceMs < windowMs) return
-    if (window.read().countedMs > waitingShareMax * windowMs) overload = { text: 'spent most of its time waiting for a core', atMs: nowMs }
-    window = { sinceMs: nowMs, read: startMeter(threadWaitedMs) }
+    return overloads
   }
   const timer = setInterval(sample, sampleMs).unref()
-  return (withinLastMs = Number.POSITIVE_INFINITY) => {
-    clearInterval(timer)
-    sample()
-    return overload && lastMs - overload.atMs <= withinLastMs ? `this machine was too busy (kabuki ${overload.text})` : undefined
-  }
+  signal.addEventListener('abort', () => clearInterval(timer))
+  return sample
 }
 
 /** Returns a message if a short busy loop gets too little CPU time. */

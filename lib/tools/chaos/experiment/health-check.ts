@@ -1,15 +1,20 @@
-// Checks that the Deployments and StatefulSets that were healthy before the faults are healthy after them. Deleted ones are ignored.
+// Checks that the workloads that were healthy before the faults are healthy after them. Deleted ones are ignored.
 
 import { healthOf } from '../../../kubernetes/health/index.js'
 import type { TracedObject } from '../../../runtime/trace/index.js'
+import { workloadClientLabel } from '../clients/index.js'
 import { describeApiError, type ExperimentApiClient, selectAll } from './api-client.js'
 import { type ExperimentHost, sleep, type Task } from './cluster-interface.js'
 import { type ConditionResult, isHealthy } from './expected-condition.js'
 
-const resources = ['deployments', 'statefulsets']
+const resources = ['deployments', 'statefulsets', 'daemonsets']
 const pollMs = 100
 
+const hasPods = ({ spec, status }: TracedObject): boolean => (status?.desiredNumberScheduled ?? spec?.replicas) > 0
+
 export class HealthCheck {
+  /** The number of checked workloads that had pods when they were last read. */
+  count = 0
   readonly #host: ExperimentHost
   readonly #client: ExperimentApiClient
   readonly #healthyUids = new Set<unknown>()
@@ -19,15 +24,14 @@ export class HealthCheck {
     this.#client = client
   }
 
-  get count(): number {
-    return this.#healthyUids.size
-  }
-
   /** Throws an `ExperimentRunError` if the API keeps failing. */
   *recordHealthy(): Task<void> {
     for (const resource of resources)
-      for (const object of yield* this.#client.listAll<TracedObject>(resource))
-        if (isHealthy(object)) this.#healthyUids.add(object.metadata.uid)
+      for (const object of yield* this.#client.listAll<TracedObject>(resource)) {
+        if (!isHealthy(object) || workloadClientLabel in Object(object.metadata.labels)) continue
+        this.#healthyUids.add(object.metadata.uid)
+        if (hasPods(object)) this.count++
+      }
   }
 
   /** The workloads must stay healthy for `steadyMs`, because a status may predate the last fault. */
@@ -48,8 +52,10 @@ export class HealthCheck {
       if (!list.ok) return [describeApiError(list.error)]
       all.push(...list.value.items)
     }
-    return all
-      .filter(object => this.#healthyUids.has(object.metadata.uid) && object.metadata.deletionTimestamp === undefined && !isHealthy(object))
+    const checked = all.filter(({ metadata }) => this.#healthyUids.has(metadata.uid) && metadata.deletionTimestamp === undefined)
+    this.count = checked.filter(hasPods).length
+    return checked
+      .filter(workload => !isHealthy(workload))
       .map(workload => `${workload.kind} ${workload.metadata.name}: ${healthOf(workload).text}`)
   }
 }

@@ -9,7 +9,7 @@ import { anomalyFindings } from './workload/checks/anomalies.js'
 import type { WorkloadReport } from './workload/workload-report.js'
 
 export interface JudgedReport extends ExperimentReport, Judgement {
-  /** True if a finding was withheld, because a disturbance can explain it. */
+  /** True if a finding or the pass of a data check was withheld, because a disturbance can explain it. */
   readonly isDisturbed?: boolean
   /** The folder with the logs, events, history and trace of a run that did not pass. */
   readonly files?: string
@@ -20,6 +20,8 @@ export interface JudgeOptions {
   readonly replay: string
   /** Says how kabuki or its machine failed during the run, if one did. */
   readonly disturbance?: string | undefined
+  /** Says how the machine stood still, or kabuki crashed, at a time when that can have delayed a failover. */
+  readonly stall?: string | undefined
   /** True if the disturbance ended long before the run did. It then cannot explain why a workload or a drain was still stuck. */
   readonly isCalmAtEnd?: boolean
 }
@@ -76,7 +78,19 @@ function withChain(finding: Finding, { diagnosis }: ExperimentReport): Finding {
   return lost === undefined ? finding : { ...finding, lostPod: { pod: lost.pod, steps: lost.steps } }
 }
 
-export function judgeExperiment(report: ExperimentReport, { acceptedIds, replay, disturbance, isCalmAtEnd }: JudgeOptions): JudgedReport {
+const describeHiddenLoss = (disturbance: string): string =>
+  `${disturbance}, which can delay a failover and hide a loss of data: run it again`
+
+/** An anomaly is real whatever the machine did, but its absence after a stall proves nothing. */
+export function judgeExperiment(report: ExperimentReport, options: JudgeOptions): JudgedReport {
+  if (options.stall === undefined || report.workload?.result !== 'passed') return judgeChecks(report, options)
+  const doubt = describeHiddenLoss(options.stall)
+  const workload = { ...report.workload, result: 'unknown' as const, summary: doubt, doubt }
+  const checks = report.checks.map(check => (check.group === 'workload' ? { ...check, result: 'skipped' as const, detail: '' } : check))
+  return { ...judgeChecks({ ...report, workload, checks }, options), isDisturbed: true }
+}
+
+function judgeChecks(report: ExperimentReport, { acceptedIds, replay, disturbance, isCalmAtEnd }: JudgeOptions): JudgedReport {
   const failed = report.result === 'failed' ? report.checks.filter(({ result }) => result === 'failed') : []
   const byCheck = new Map(failed.map(check => [check, findingsOf(check, report)]))
   const all = mergeFindings([...byCheck.values()].flat()).map(finding => ({ ...withChain(finding, report), replay }))
@@ -86,7 +100,7 @@ export function judgeExperiment(report: ExperimentReport, { acceptedIds, replay,
   const isDisturbed = all.some(isWithheld) || (disturbance !== undefined && report.result === 'error')
   const doubts = [
     ...(isDisturbed ? [`${disturbance}, which can explain ${report.result === 'error' ? 'that' : 'a failed check'}: run it again`] : []),
-    ...(failed.length > 0 && report.workload?.doubt !== undefined ? [`workload: ${report.workload.doubt}`] : [])
+    ...(report.result !== 'error' && report.workload?.doubt !== undefined ? [`workload: ${report.workload.doubt}`] : [])
   ]
   const judgement = judge(
     all.filter(finding => !isWithheld(finding)),
@@ -98,17 +112,14 @@ export function judgeExperiment(report: ExperimentReport, { acceptedIds, replay,
     if (own === undefined || own.some(({ id }) => judgement.findings.some(finding => finding.id === id))) return check
     return { ...check, excuse: own.some(isWithheld) ? 'undecided' : 'accepted' }
   })
-  const endedEarly =
-    checks.some(({ group, result }) => group === 'step' && result === 'skipped') &&
-    checks.some(({ group, excuse }) => group === 'step' && excuse === 'accepted')
-  const warnings = [
-    ...report.warnings,
-    ...(endedEarly ? [`${experimentName(report.file)}: an accepted step failed, so the later steps did not run`] : [])
-  ]
-  if (judgement.result === 'failed' && isDisturbed) warnings.push(`${experimentName(report.file)}: ${doubts[0]}`)
-  // For example, Redis Sentinel starts no failover for 30 s after it has stood still for 2 s.
-  if (disturbance !== undefined && report.workload?.result === 'passed')
-    warnings.push(`${experimentName(report.file)}: ${disturbance}, which can delay a failover and hide a loss of data: run it again`)
+  const warnings = [...report.warnings]
+  const name = experimentName(report.file)
+  const skipped = checks.filter(({ group, result }) => group === 'step' && result === 'skipped')
+  // A failed run says enough if only waits were left.
+  if (skipped.some(step => judgement.result !== 'failed' || !step.name.startsWith('wait')) && failed.some(({ group }) => group === 'step'))
+    warnings.push(`${name}: ${judgement.result === 'passed' ? 'an accepted' : 'a'} step failed, so the later steps did not run`)
+  if (judgement.result === 'failed') warnings.push(...doubts.map(doubt => `${name}: ${doubt}`))
+  if (disturbance !== undefined && report.workload?.result === 'passed') warnings.push(`${name}: ${describeHiddenLoss(disturbance)}`)
   const errors = judgement.result === 'failed' ? [] : [...report.errors, ...doubts]
   return { ...report, ...judgement, checks, warnings, errors, ...(isDisturbed && { isDisturbed }) }
 }

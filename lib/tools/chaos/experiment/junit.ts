@@ -1,17 +1,14 @@
-// Formats an experiment's report as JUnit XML, with one test case per check. Warnings are the suite's output.
+// Formats an experiment's report as JUnit XML, with one test case per check. Notes and warnings are the suite's output.
 
 import { formatJunitXml, type TestCase } from '../../findings/index.js'
 import type { ExperimentCheck, ExperimentReport } from './report.js'
+import { workloadRemarks } from './workload/workload-report.js'
 
-export function formatJunitReport({ file, question, tookMs, checks, warnings, errors }: ExperimentReport): string {
+export function formatJunitReport({ file, question, tookMs, checks, workload, notes, warnings, errors }: ExperimentReport): string {
   const problem: TestCase = { attributes: { classname: file, name: 'the experiment runs' }, result: 'error', message: errors.join('\n') }
-  const output = warnings.map(warning => `warning: ${warning}`).join('\n')
-  return formatJunitXml(
-    question || file,
-    tookMs,
-    [...checks.map(check => toTestCase(check, file)), ...(errors.length === 0 ? [] : [problem])],
-    output
-  )
+  const cases = [...checks.map(check => toTestCase(check, file)), ...(errors.length === 0 ? [] : [problem])]
+  const output = [...(workload?.failovers ? workloadRemarks(workload) : []), ...notes, ...warnings.map(warning => `warning: ${warning}`)]
+  return formatJunitXml(question || file, tookMs, cases, output.join('\n'))
 }
 
 function toTestCase({ group, name, line, result, excuse, tookMs, detail }: ExperimentCheck, file: string): TestCase {

@@ -1,7 +1,7 @@
 // The result of an experiment, as `-o json` prints it and as text.
 
 import { warningLine } from '../../../faults/index.js'
-import { formatDuration, wrapText } from '../../../runtime/std/index.js'
+import { formatDuration, toPrintable, wrapText } from '../../../runtime/std/index.js'
 import { acceptedLines, type Judgement, unwrappedFieldLines, type Verdict } from '../../findings/index.js'
 import { formatProbeReport, type ProbeReport } from '../probe/index.js'
 import type { ExperimentDiagnosis } from './diagnosis-recorder.js'
@@ -97,7 +97,6 @@ const headings = {
 const markWidth = 9
 const shownTookMsMin = 200
 
-/** Formats a report as lines of text, without its `errors`. */
 export function reportLines(report: ExperimentReport & Partial<Judgement> & { readonly files?: string }, width: number): string[] {
   const { result, file, question, answer, host, seed, hash, checks, findings = [], accepted = [] } = report
   const textWidth = width - markWidth - 2
@@ -123,7 +122,8 @@ export function reportLines(report: ExperimentReport & Partial<Judgement> & { re
   const closing = [
     ...report.notes,
     ...(result === 'passed' && accepted.length === 0 && answer !== '' ? [answer] : []),
-    ...report.warnings.map(warningLine)
+    ...report.warnings.map(warningLine),
+    ...report.errors.map(error => `error: ${toPrintable(error)}`)
   ].flatMap(text => ['', wrapText(text, width)])
   // The failed checks above say what happened.
   const references = [

@@ -114,9 +114,10 @@ export class ExperimentRun {
     this.#task = this.#run(seed)
   }
 
-  /** The current state of the checks, excluding those for probe bounds. */
+  /** The current state of the checks, excluding those for probe bounds, and a recovery that has nothing to check. */
   get checks(): readonly ExperimentCheck[] {
-    return [...this.#checks.values()]
+    const recovery = this.#checks.get(recoveryCheck)
+    return [...this.#checks.values()].filter(check => check !== recovery || check.result === 'failed' || this.#health.count > 0)
   }
 
   /** The time of the first step on the host's clock. */
@@ -161,10 +162,8 @@ export class ExperimentRun {
     const checks = [...this.checks, ...bounds]
     warnings.push(...(workload?.warnings.map(warning => `workload: ${warning}`) ?? []))
     // A check that failed is a verdict, even if the workload has none.
-    if (workload?.result === 'unknown')
-      (checks.some(check => check.result === 'failed') ? warnings : errors).push(
-        formatProblemAt(this.#experiment, 'workload', workload.summary)
-      )
+    if (workload?.result === 'unknown' && checks.every(check => check.result !== 'failed'))
+      errors.push(formatProblemAt(this.#experiment, 'workload', workload.summary))
     const isPass = errors.length === 0 && checks.every(check => check.result !== 'failed')
     if (isPass && bounds.length === 0 && this.#health.count === 0 && !hasChecks(this.#experiment))
       (hasFaultsWithoutProbes(this.#experiment) ? errors : notes).push(nothingCheckedMessage)
@@ -240,7 +239,7 @@ export class ExperimentRun {
     yield* runConcurrently([
       ...assertions,
       ...probers.flatMap(prober => [prober.run(runState), prober.trackFaultEnds(runState)]),
-      ...(this.#context.workload ? [this.#context.workload.run(isFinished)] : []),
+      ...(this.#context.workload ? [this.#context.workload.run(isFinished), executor.watchTargets(isFinished)] : []),
       this.#runStepsAndFinalChecks()
     ])
     if (this.#recorder !== undefined) yield* this.#recordCheck(diagnosisCheck, this.#recorder.check(this.#startedMs))

@@ -9,12 +9,12 @@ import { describeApiError, type ExperimentApiClient, selectAll } from './api-cli
 import { awaitResult, type ExperimentHost, ExperimentRunError, type PendingResult, sleep, type Task } from './cluster-interface.js'
 import type { ConditionObserver } from './condition-observer.js'
 import type { ConditionResult } from './expected-condition.js'
-import type { ActionStep, Manifest } from './experiment.js'
+import type { ActionStep, Manifest, TargetCommand } from './experiment.js'
 import type { ExperimentProber } from './prober.js'
 import { resolveSelection } from './selected-pods.js'
 import type { FaultPeriod } from './timeline.js'
 import { askWhy } from './why-step.js'
-import { resolveTargetCommand } from './workload/target-command.js'
+import { resolveTargetCommand, runTargetCommand } from './workload/target-command.js'
 import type { WorkloadRunner } from './workload/workload-runner.js'
 
 interface Injection {
@@ -22,6 +22,7 @@ interface Injection {
   readonly step: Extract<ActionStep, { verb: 'fault' }>
   readonly atMs: number // The injection time on the host's clock.
   readonly response: PendingResult<Injected>
+  isFailoverMissing: boolean
 }
 
 /** A step that may cause an outage. Only a fault has a response from the host. */
@@ -39,6 +40,8 @@ const evictEveryMs = { first: 500, step: 100, max: 5_000 }
 const failoverWrites = 5
 /** Writes from before a fault may be reported for this long. */
 const faultStartMs = 1_000
+/** A fault's command runs this often. It gets a few more tries after the fault, because some replicas answer late. */
+const lookup = { everyMs: 1_000, lateTriesMax: 3 }
 const uncordonTimeoutMs = 30_000
 const passed = (text = ''): ConditionResult => ({ holds: true, text })
 const toConditionResult = (response: ApiResult<unknown>): ConditionResult =>
@@ -46,9 +49,12 @@ const toConditionResult = (response: ApiResult<unknown>): ConditionResult =>
 
 const isPowerLoss = (fault: Fault): boolean => fault.action === 'kill' && fault.power === true
 
+const isLasting = (fault: Fault): boolean => fault.action !== 'kill' || fault.forMs !== undefined || fault.stayDown === true
+const outageActions = ['partition', 'cut', 'kill', 'pause', 'shutdown', 'terminate']
+
 /** Returns the nodes or pods that the clients on other nodes can no longer use, if the fault takes any away. */
 function lostSideOf({ action, targets: [first = '', second] }: Fault, hit: readonly string[]): readonly string[] | undefined {
-  if (!['partition', 'cut', 'kill', 'pause', 'shutdown', 'terminate'].includes(action)) return undefined
+  if (!outageActions.includes(action)) return undefined
   const lost =
     second === undefined
       ? hit.filter(name => /^pod\/|^(?!control-)[^/]+$/.test(name))
@@ -75,6 +81,7 @@ export class StepExecutor {
   readonly #changes: StepPeriod[] = []
   readonly #clockAdvances: { readonly atMs: number; readonly byMs: number }[] = []
   readonly #cordoned = new Set<string>()
+  readonly #targetWatches = new Map<Injection, Task<void>>()
   #endedFaults: readonly FaultRecord[] = []
 
   constructor(
@@ -108,7 +115,7 @@ export class StepExecutor {
   periods(startedMs: number): StepPeriod[] {
     const ended = [...this.#endedFaults]
     // The file can reuse an ID, so each record is matched once, starting with the newest.
-    const faults = this.injections.toReversed().flatMap(({ step, description, atMs, response }) => {
+    const faults = this.injections.toReversed().flatMap(({ step, description, atMs, response, isFailoverMissing }) => {
       if (response.value === undefined || faultKindOf(step.fault).endsFaults === true) return []
       const index = ended.findLastIndex(({ id }) => id === response.value?.id)
       const [record] = index < 0 ? [] : ended.splice(index, 1)
@@ -120,7 +127,7 @@ export class StepExecutor {
         lost: lostSideOf(step.fault, targets),
         ...(isIsolation && { isolated: targets })
       }
-      return [{ step, targets, description, atMs, untilMs: atMs + lastedMs, ...traits }]
+      return [{ step, targets, description, atMs, untilMs: atMs + lastedMs, isFailoverMissing, ...traits }]
     })
     return [...faults, ...this.#changes.map(change => ({ ...change, isOtherStep: true }))]
       .map(period => ({ ...period, atMs: period.atMs - startedMs, untilMs: period.untilMs - startedMs }))
@@ -206,8 +213,14 @@ export class StepExecutor {
     const fault = { ...step.fault, targets }
     const name = step.name === formatFault(step.fault) ? formatFault(fault) : step.name
     const [atMs, response] = [this.#host.nowMs(), this.#host.inject(fault)]
-    this.disruptions.push({ step: { ...step, fault, name }, description: describeInjection(fault, descriptions), atMs, response })
+    const description = describeInjection(fault, descriptions)
+    const injection = { step: { ...step, fault, name }, description, atMs, response, isFailoverMissing: false }
+    this.disruptions.push(injection)
     const { done } = yield* awaitResult(response, `${step.path}.fault`)
+    // A command that only echoes a name finds no primary, so its answer cannot change.
+    const command = step.targetCommands.find(one => one.index === 0 && one.selection === undefined && !/^echo [\w.-]+$/.test(one.command))
+    if (command !== undefined && outageActions.includes(fault.action) && isLasting(fault))
+      this.#targetWatches.set(injection, this.#watchTarget(injection, command))
     return passed(
       [
         ...step.targetCommands.map(({ index, selection }) => `the ${selection ? 'selector' : 'command'} chose ${descriptions[index]}`),
@@ -216,12 +229,41 @@ export class StepExecutor {
     )
   }
 
+  /** Watches for failovers until `isFinished`, and until each watch has ended. */
+  *watchTargets(isFinished: () => boolean): Task<boolean> {
+    for (; !isFinished() || this.#targetWatches.size > 0; yield)
+      for (const [injection, watch] of this.#targetWatches) if (watch.next().done) this.#targetWatches.delete(injection)
+    return true
+  }
+
+  /** An old primary may go on accepting writes, so only another answer of the fault's command shows a failover. */
+  *#watchTarget(injection: Injection, command: TargetCommand): Task<void> {
+    injection.isFailoverMissing = true
+    for (let attempt = 0, lateTries = 0; injection.isFailoverMissing && lateTries < lookup.lateTriesMax; attempt++) {
+      yield* sleep(this.#host, lookup.everyMs)
+      if (!(yield* this.#isActive(injection))) lateTries++
+      const answer = yield* runTargetCommand(this.#requireWorkload().context, this.#client, command, attempt)
+      if (typeof answer !== 'string' && answer.target !== injection.step.fault.targets[0]) injection.isFailoverMissing = false
+    }
+  }
+
+  *#isActive({ response }: Injection): Task<boolean> {
+    const { faults } = yield* awaitResult(this.#host.faults())
+    return faults.some(({ id }) => id === response.value?.id)
+  }
+
   /** Clients on the lost side do not count, because the old primary may still acknowledge their writes. */
   *#awaitFailover(withinMs: number): Task<ConditionResult> {
-    const latest = this.injections.map(({ step, response }) => lostSideOf(step.fault, response.value?.targets ?? [])).findLast(Boolean)
-    const [workload, deadlineMs] = [this.#requireWorkload(), this.#host.nowMs() + withinMs]
+    const latest = this.injections.findLast(({ step }) => outageActions.includes(step.fault.action))
+    const lost = this.injections.map(({ step, response }) => lostSideOf(step.fault, response.value?.targets ?? [])).findLast(Boolean)
+    const deadlineMs = this.#host.nowMs() + withinMs
+    const isWatched = latest !== undefined && this.#targetWatches.has(latest)
     yield* sleep(this.#host, Math.min(withinMs, faultStartMs))
-    const { holds } = yield* workload.awaitWrites(failoverWrites, deadlineMs - this.#host.nowMs(), latest)
+    while (isWatched && this.#targetWatches.has(latest) && this.#host.nowMs() < deadlineMs) yield
+    const { holds } = yield* this.#requireWorkload().awaitWrites(failoverWrites, deadlineMs - this.#host.nowMs(), lost)
+    // Writes also resume when the fault ends.
+    if (latest !== undefined && !isWatched)
+      latest.isFailoverMissing ||= !holds || (isLasting(latest.step.fault) && !(yield* this.#isActive(latest)))
     return passed(holds ? '' : `no failover happened within ${formatDuration(withinMs)}`)
   }
 

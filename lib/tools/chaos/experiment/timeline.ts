@@ -18,6 +18,8 @@ export interface FaultPeriod {
   /** True for a step that injects no fault. */
   readonly isOtherStep?: boolean
   readonly isPowerLoss?: boolean
+  /** True if the experiment relies on a failover during the fault, and none was seen. */
+  readonly isFailoverMissing?: boolean
   /** The machines or pods that the fault cut off from all others. */
   readonly isolated?: readonly string[]
   /** The nodes or pods that the application has to do without. */

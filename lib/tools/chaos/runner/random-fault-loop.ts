@@ -16,6 +16,7 @@ import {
 import { callsMin, type Probe, pauseWarnings } from '../probe/index.js'
 import { ChaosRound, convergenceGuarantee } from './checked-fault-round.js'
 import { readAdminCredentials, toolHeaders } from './credentials.js'
+import { type FindDisturbance, withoutDisturbedOutages } from './disturbance.js'
 import { LiveFaultInjector } from './fault-injector.js'
 import { hasFaultTarget, isOptIn, type LiveFault, liveFaultKinds, planLiveFaults } from './fault-plan.js'
 import { controlsOf, runTask, withHost } from './host.js'
@@ -52,19 +53,20 @@ const backOffMs = 300_000
 const steadyMs = 2_000
 
 const workloadRecoveryGuarantee = 'Deployments and StatefulSets that were whole before are whole afterwards'
+/** This has an id of its own, so that accepting the one above does not accept it. */
+const daemonSetRecoveryGuarantee = 'DaemonSets that were whole before are whole afterwards'
 const serviceRecoveryGuarantee = 'a Service that answered before answers afterwards'
 
 export class LiveRun {
-  violations: { readonly guarantee: string; readonly excerpt: string }[] = []
+  readonly violations: { readonly guarantee: string; readonly excerpt: string }[] = []
   /** The violations that do not count, because a failure of kabuki or its machine can explain them. */
-  excused: LiveRun['violations'] = []
+  readonly excused: LiveRun['violations'] = []
   readonly stats = new ChaosRunStats()
   readonly injector: LiveFaultInjector
   probers: readonly ExperimentProber[] = []
   /** The number of the user's workloads that had to recover. */
   workloadCount = 0
-  /** The guarantees that were violated only by a timeout or a failed call. */
-  readonly #timed = new Set([convergenceGuarantee, workloadRecoveryGuarantee, serviceRecoveryGuarantee])
+  #findDisturbance: FindDisturbance = async () => undefined
   #disturbance: string | undefined
   rounds = 0
   #startedMs = performance.now()
@@ -120,16 +122,29 @@ export class LiveRun {
   }
 
   /** Resolves when the time is up, a guarantee is violated, or the signal is aborted. */
-  run(): Promise<void> {
+  run(findDisturbance: FindDisturbance): Promise<void> {
+    this.#findDisturbance = findDisturbance
     return withHost({ ...controlsOf(this.#options.target, this.#options.signal), headers: toolHeaders }, host => this.#run(host))
   }
 
-  /** Withdraws the violations that a failure of kabuki or its machine can explain. */
-  excuse(disturbance: string | undefined): void {
-    if (disturbance === undefined) return
-    this.excused = this.violations.filter(({ guarantee }) => this.#timed.has(guarantee))
-    this.violations = this.violations.filter(({ guarantee }) => !this.#timed.has(guarantee))
-    if (this.excused.length > 0) this.#disturbance = disturbance
+  /** Records a timeout, which is excused if a disturbance overlaps it. */
+  async #addTimeout(violation: LiveRun['violations'][number], fromMs: number, untilMs = performance.now()): Promise<void> {
+    const disturbance = await this.#findDisturbance({ fromMs, untilMs })
+    this.#disturbance ??= disturbance
+    if (disturbance === undefined) this.violations.push(violation)
+    else this.excused.push(violation)
+  }
+
+  /** A missed bound is never excused if the outages that overlap no disturbance are enough to miss it. */
+  async #checkBounds({ probe, stats }: ExperimentProber): Promise<void> {
+    const report = stats.report()
+    const calm = await withoutDisturbedOutages(report, this.#startedMs, this.#findDisturbance)
+    const certain = calm.share < 1 ? checkProbeBounds({ ...probe, latencyMs: [] }, 0, calm) : []
+    for (const [index, { name, detail, result }] of checkProbeBounds(probe, 0, report).entries()) {
+      if (result !== 'failed') continue
+      if (certain[index]?.result === 'failed') this.violations.push({ guarantee: name, excerpt: detail })
+      else await this.#addTimeout({ guarantee: name, excerpt: detail }, this.#startedMs)
+    }
   }
 
   async #run(host: ExperimentHost): Promise<void> {
@@ -141,7 +156,6 @@ export class LiveRun {
     const [silent] = await this.#findSilentProbes(initialProbeTimeoutMs)
     if (silent !== undefined) throw new Error(`${silent}. No faults were injected: a probe must succeed before the first fault`)
     if (this.isVerdictRequested) for (const task of [client.discover(), health.recordHealthy()]) await runTask(task, signal)
-    this.workloadCount = health.count
     this.#startedMs = host.nowMs()
     let isFinished = false
     const probing = runTask(
@@ -149,18 +163,18 @@ export class LiveRun {
     )
     probing.catch(() => undefined) // An error is reported after the faults are healed.
     try {
-      for (let remainingMs = forMs; remainingMs > 0 && !signal.aborted && !this.#hasFailed; remainingMs -= roundMs)
+      for (
+        let remainingMs = forMs;
+        remainingMs > 0 && !signal.aborted && !this.#hasFailed && this.excused.length === 0;
+        remainingMs -= roundMs
+      )
         await this.#runRound(kinds, Math.min(remainingMs, roundMs), (seed + this.rounds++) >>> 0)
       await this.#checkRecovery(health, client)
     } finally {
       isFinished = true
     }
     await probing
-    const checks = signal.aborted ? [] : this.probers.flatMap(({ probe, stats }) => checkProbeBounds(probe, 0, stats.report()))
-    for (const { name, detail } of checks.filter(({ result }) => result === 'failed')) {
-      this.#timed.add(name)
-      this.violations.push({ guarantee: name, excerpt: detail })
-    }
+    if (!signal.aborted) for (const prober of this.probers) await this.#checkBounds(prober)
   }
 
   async #findSilentProbes(withinMs: number): Promise<string[]> {
@@ -186,13 +200,19 @@ export class LiveRun {
       const result = await runTask(health.awaitRecovery(withinMs, steadyMs), signal)
       return result?.holds === false ? [result.text, ...((await runTask(describeUnhealthyPods(client), signal)) ?? [])] : []
     }
+    const startedMs = performance.now()
     const first = health.count === 0 ? [] : await findProblems(recoveryTimeoutMs)
     const isBackingOff = first.some(line => line.includes('BackOff'))
     const problems = isBackingOff ? await findProblems(backOffMs) : first
     const head = `timed out after ${(recoveryTimeoutMs + (isBackingOff ? backOffMs : 0)) / 1000} s`
-    if (problems.length > 0) this.violations.push({ guarantee: workloadRecoveryGuarantee, excerpt: [head, ...problems].join('\n') })
+    const guarantees = (problems[0]?.split('\n') ?? []).map(line =>
+      line.startsWith('DaemonSet ') ? daemonSetRecoveryGuarantee : workloadRecoveryGuarantee
+    )
+    for (const guarantee of new Set(guarantees)) await this.#addTimeout({ guarantee, excerpt: [head, ...problems].join('\n') }, startedMs)
+    this.workloadCount = health.count
+    const probedMs = problems.length > 0 ? startedMs : performance.now()
     for (const excerpt of await this.#findSilentProbes(problems.length > 0 ? 0 : finalProbeTimeoutMs))
-      this.violations.push({ guarantee: serviceRecoveryGuarantee, excerpt })
+      await this.#addTimeout({ guarantee: serviceRecoveryGuarantee, excerpt }, probedMs)
   }
 
   async #runRound(kinds: readonly string[], forMs: number, seed: number): Promise<void> {
@@ -208,10 +228,13 @@ export class LiveRun {
       await round.start()
       await this.#inject(plan, forMs, round)
       onProgress('healed; waiting for the desired state', round.recorder.operations.length)
+      const healedMs = performance.now()
       const violations = await round.verdict()
       this.stats.addRound(round)
       // A run that was stopped did not wait for the cluster to converge.
-      if (!signal.aborted) this.violations.push(...violations)
+      for (const violation of signal.aborted ? [] : violations)
+        if (violation.guarantee === convergenceGuarantee) await this.#addTimeout(violation, healedMs, healedMs + round.recoveredMs)
+        else this.violations.push(violation)
       onVerdict(round, seed)
     } finally {
       onProgress(`removing ${namespace}`, round.recorder.operations.length)

@@ -20,15 +20,14 @@ import { hasSkippedCalls } from '../probe/index.js'
 import { ApiConnection } from './api-connection.js'
 import { readAdminCredentials, toolHeaders } from './credentials.js'
 import { DebugFiles, writeWorkloadHistory } from './debug-files.js'
-import { watchForDisturbance } from './disturbance.js'
+import { type FindDisturbance, watchForDisturbance } from './disturbance.js'
 import { type LiveExperimentOptions, runOnThreads } from './host.js'
 import { LogCollector } from './log-collector.js'
 import type { ScenarioTask } from './scenario-host.js'
 import { fetchClusterStatus, type TargetCluster } from './target-cluster.js'
 
 export interface RunObserver {
-  /** Call this when the run has ended. */
-  findDisturbance(withinLastMs?: number): Promise<string | undefined>
+  readonly findDisturbance: FindDisturbance
   /** Writes the debug files. It never rejects, and resolves to warnings about what is missing. */
   save(folder: string, manifests?: readonly Manifest[], report?: ExperimentReport): Promise<string[]>
   /** Does the same for only the workload's history. */
@@ -38,11 +37,14 @@ export interface RunObserver {
 const timeoutMs = 30_000
 /** A workload that is still stuck after this long without a disturbance is stuck for reasons of its own. */
 const calmMsMin = 30_000
+/** Redis Sentinel, for example, starts no failover for this long after it has stood still. */
+const stallEffectMs = 30_000
 
 export async function observeRun<R>(target: TargetCluster, work: (observer: RunObserver) => Promise<R>): Promise<R> {
   const status = await fetchClusterStatus(target)
   const logs = new LogCollector(status.dataDir)
-  const findDisturbance = await watchForDisturbance(target)
+  const end = new AbortController()
+  const findDisturbance = await watchForDisturbance(target, end.signal)
   const save: RunObserver['save'] = async (folder, manifests = [], report = undefined) => {
     const warnings: string[] = []
     try {
@@ -70,6 +72,7 @@ export async function observeRun<R>(target: TargetCluster, work: (observer: RunO
   try {
     return await work({ findDisturbance, save, saveHistory })
   } finally {
+    end.abort()
     await logs.close()
   }
 }
@@ -111,11 +114,15 @@ export const runAndJudge = (
 ): Promise<JudgedReport> =>
   observeRun(target, async ({ findDisturbance, save, saveHistory }) => {
     const plain = await runOnThreads({ ...experiment, recordsTimeline: true }, options)
+    const startedMs = performance.now() - plain.tookMs
     const disturbance =
-      (await findDisturbance(plain.result === 'error' ? undefined : plain.tookMs)) ??
+      (await findDisturbance({ fromMs: plain.result === 'error' ? 0 : startedMs })) ??
       (plain.probes.some(hasSkippedCalls) ? 'this machine was too busy (kabuki skipped some calls)' : undefined)
-    const isCalmAtEnd = (await findDisturbance(calmMsMin)) === undefined
-    const report = judgeExperiment(plain, { ...options, isCalmAtEnd, disturbance: options.signal.aborted ? undefined : disturbance })
+    const isCalmAtEnd = (await findDisturbance({ fromMs: performance.now() - calmMsMin })) === undefined
+    // Checking a long history blocks this thread, so the time after the clients' last operation must not count.
+    const lastMs = plain.timeline?.operations.findLast(({ isFinal }) => !isFinal)?.returnedMs ?? 0
+    const stall = await findDisturbance({ fromMs: startedMs - stallEffectMs, untilMs: startedMs + lastMs, ignoresSteadyLoad: true })
+    const report = judgeExperiment(plain, { ...options, isCalmAtEnd, ...(!options.signal.aborted && { disturbance, stall }) })
     const folder = report.result === 'passed' || options.signal.aborted ? undefined : options.folder
     const warnings = [
       ...report.warnings,

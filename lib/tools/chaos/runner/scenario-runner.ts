@@ -160,14 +160,18 @@ async function test(host: ScenarioHost, application: Application, setup: Setup, 
     )
     .flatMap(scenario => runsOf(scenario, application, setup))
   const tasks = new Map(all.flatMap(run => taskOf(run, application, setup, options).map(task => [run, task])))
-  if (tasks.size === 0) return { ...noScenarios, errors: ['the chosen scenarios do not apply to these manifests: remove --scenarios'] }
+  const applied = selected.filter(scenario => [...tasks.keys()].some(run => run.scenario === scenario))
+  const isSimulated = (image: string): boolean => settings.host === 'simulator' || options.isSimulated(image)
+  const warnings = untestedWarnings(application, settings, { selected, applied }, isSimulated)
+  if (tasks.size === 0)
+    return { ...noScenarios, warnings, errors: ['the chosen scenarios do not apply to these manifests: remove --scenarios'] }
   if (save !== undefined) saveTasks(save, tasks)
   const reports = await host.run([...tasks.values()], { onProgress, onReport: ({ findings }) => findings.forEach(options.onFinding) })
   const isInterrupted = signal.aborted
   const reportsOf = (scenario?: Scenario): JudgedReport[] =>
     [...tasks].flatMap(([run, task]) => (run.scenario === (scenario ?? run.scenario) ? (reports.get(task) ?? []) : []))
-  const applied = selected.filter(scenario => reportsOf(scenario).length > 0)
-  const results = applied.map(scenario => scenarioResultOf(scenario.name, ...reportsOf(scenario).map(report => withLinks(report, options))))
+  const started = applied.filter(scenario => reportsOf(scenario).length > 0)
+  const results = started.map(scenario => scenarioResultOf(scenario.name, ...reportsOf(scenario).map(report => withLinks(report, options))))
   const advice = await tryPatches({
     application,
     setup,
@@ -180,14 +184,12 @@ async function test(host: ScenarioHost, application: Application, setup: Setup, 
       return signal.aborted ? undefined : reportsByRun(again, tried)
     }
   })
-  const isSimulated = (image: string): boolean => settings.host === 'simulator' || options.isSimulated(image)
+  const scenarios = isInterrupted ? results.filter(({ result }) => result !== 'error') : results
+  const unfinished = applied.map(({ name }) => name).filter(name => !scenarios.some(result => result.name === name))
+  if (unfinished.length > 0) warnings.push(`These scenarios did not finish: ${unfinished.join(', ')}.`)
   return {
-    ...{ startupCauses: [], additions: advice.byFinding, patches: savePatches(advice, setup, out) },
-    scenarios: isInterrupted ? results.filter(({ result }) => result !== 'error') : results,
-    warnings: [
-      ...untestedWarnings(application, settings, { selected, applied: isInterrupted ? selected : applied }, isSimulated),
-      ...(advice.warnings ?? [])
-    ],
+    ...{ scenarios, startupCauses: [], additions: advice.byFinding, patches: savePatches(advice, setup, out) },
+    warnings: [...warnings, ...(advice.warnings ?? [])],
     errors: isInterrupted ? [interruptedMessage] : [],
     files: reportsOf().some(({ files }) => files !== undefined) ? out : undefined
   }

@@ -1,9 +1,11 @@
 // Builds the steps of the scenarios that only a data workload can judge. Each makes the application choose a new primary.
 
-import { hasClaims, replicasOf, type Workload } from './application.js'
+import { replicasOf } from './application.js'
 import {
   awaitRecovery,
   awaitRejoin,
+  dataWorkloads,
+  hasReplicas,
   heal,
   holdFault,
   nameOf,
@@ -24,11 +26,6 @@ export const primariesMax = 5
 interface PodSelection {
   readonly of: string
   readonly fields: object
-}
-
-function dataWorkloads({ workloads }: Pick<StepContext, 'workloads'>): readonly Workload[] {
-  const stateful = workloads.filter(workload => workload.kind === 'StatefulSet' || hasClaims(workload) || workload.isCreated)
-  return stateful.length > 0 ? stateful : workloads
 }
 
 /** If no Service leads to the primary, it can be any pod that holds data. */
@@ -60,7 +57,7 @@ export const splitNodes = (context: StepContext): object[] =>
 
 export function lagThenKillPrimary(context: StepContext): object[] {
   const peers = dataWorkloads(context)
-  if (peers.reduce((pods, workload) => pods + replicasOf(workload), 0) < 2) return []
+  if (!hasReplicas(context)) return []
   return forEachPrimary(context, ({ of, fields }, turn) => {
     const partitions = peers.map((peer, index) => ({
       action: 'partition',

@@ -78,7 +78,6 @@ function hintLines({ files, patches, findings, host }: ScenariosReport): string[
   ].filter(line => line !== false)
 }
 
-/** Formats the report without its `errors`. */
 export function scenariosText(report: ScenariosReport, { width, isVerbose, formatTable }: TextOptions): string {
   const { scenarios, findings, accepted } = report
   const wrap = (text: string): string => wrapText(text, width)
@@ -95,6 +94,7 @@ export function scenariosText(report: ScenariosReport, { width, isVerbose, forma
     ...(isVerbose ? details : []),
     list('Data', scenarios.flatMap(describeData)),
     [...list('Assumptions', report.assumptions ?? []), ...list('Limits of this run', report.warnings)],
+    list('Without a verdict', report.errors),
     [...hintLines(report), ...verdictLines(report)]
   ]
   return paragraphs.flatMap(lines => lines.join('\n') || []).join('\n\n')
@@ -121,15 +121,16 @@ function scenarioCase(title: string, scenario: ScenarioResult): TestCase {
 }
 
 export function formatScenariosJunit(title: string, report: ScenariosReport): string {
-  const { scenarios, findings, accepted, errors, warnings, tookMs, result } = report
+  const { scenarios, findings, accepted, errors, warnings, assumptions = [], tookMs } = report
   const cases = scenarios.map(scenario => scenarioCase(title, scenario))
   const add = (name: string, outcome: TestCase['result'], message: string): void =>
     void cases.push({ attributes: { classname: title, name }, result: outcome, message })
   const shown = new Set(scenarios.flatMap(reportsOfScenario).flatMap(run => run.findings.map(({ id }) => id)))
   const others = findings.filter(({ id }) => !shown.has(id)).map(finding => `${finding.id}: ${finding.title}`)
-  if (others.length > 0 || (result !== 'passed' && scenarios.every(scenario => scenario.result === 'passed')))
-    add('the scenarios run', junitResults[result], [...others, ...errors].join('\n'))
+  if (others.length + errors.length > 0)
+    add('the scenarios run', others.length > 0 ? 'failure' : 'error', [...others, ...errors].join('\n'))
   if (report.isInterrupted) add('the run is complete', 'error', cutShortMessage)
   for (const finding of accepted) add(finding.id, 'skipped', `Accepted: ${finding.title}`)
-  return formatJunitXml(title, tookMs, cases, warnings.map(warning => `warning: ${warning}`).join('\n'))
+  const output = [...scenarios.flatMap(describeData), ...assumptions, ...warnings.map(warning => `warning: ${warning}`)]
+  return formatJunitXml(title, tookMs, cases, output.join('\n'))
 }

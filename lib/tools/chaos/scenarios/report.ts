@@ -47,6 +47,7 @@ export interface ScenariosReport extends Judgement {
   readonly patches?: string | undefined
 }
 
+const subjectsMax = 20
 const neverReadyMessage = 'The application never became ready, so no scenario ran.'
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0)
@@ -122,7 +123,7 @@ export function scenariosReportOf(
     scenarios,
     causes,
     isInterrupted: parts.isInterrupted === true,
-    warnings: [...parts.warnings, ...mergeWarnings(scenarios)],
+    warnings: [...parts.warnings, ...mergeWarnings(scenarios), ...(scenarios.length === 0 ? ['No scenario ran.'] : [])],
     errors
   }
 }
@@ -176,7 +177,7 @@ function evidenceOf({ failedCalls, outageMs = 0, scenarios, detail }: MergedCaus
 /** An experiment's warning starts with its probe or fault. Most repeat for every Service, node and scenario. */
 function mergeWarnings(scenarios: readonly ScenarioResult[]): string[] {
   const subjectsByText = new Map<string, Set<string>>()
-  for (const warning of scenarios.flatMap(({ report }) => report.warnings)) {
+  for (const warning of scenarios.flatMap(reportsOfScenario).flatMap(({ warnings }) => warnings)) {
     const [, subject = '', text = warning] = /^(.*?): (.*)$/s.exec(warning) ?? []
     // Clients on a partitioned node cannot reach any application.
     if (text.startsWith('clients on ')) continue
@@ -190,5 +191,5 @@ function mergeWarnings(scenarios: readonly ScenarioResult[]): string[] {
       .replace(/worker-\d+((, | and )worker-\d+)*/g, 'a node')
     subjectsByText.set(merged, (subjectsByText.get(merged) ?? new Set<string>()).add(subject))
   }
-  return [...subjectsByText].map(([text, subjects]) => `${firstNames([...subjects], 1)}: ${text}.`)
+  return [...subjectsByText].map(([text, subjects]) => `${firstNames([...subjects], subjectsMax)}: ${text}.`)
 }

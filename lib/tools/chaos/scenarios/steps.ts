@@ -8,6 +8,7 @@ import { durationMsMax, evictionMs, isWebhookConfiguration } from '../experiment
 import {
   type Application,
   containersOf,
+  hasClaims,
   labelsOf,
   objectsOf,
   replicasOf,
@@ -104,10 +105,16 @@ export function healthOf(workload: Workload): object {
   return { get, ...namespaceOf(workload), healthy: true, ...(isGroup && { selector: selectorOf(workload), atLeast: replicasOf(workload) }) }
 }
 
+export function dataWorkloads({ workloads }: Pick<StepContext, 'workloads'>): readonly Workload[] {
+  const stateful = workloads.filter(workload => workload.kind === 'StatefulSet' || hasClaims(workload) || workload.isCreated)
+  return stateful.length > 0 ? stateful : workloads
+}
+
+export const hasReplicas = (context: StepContext): boolean => dataWorkloads(context).reduce((pods, each) => pods + replicasOf(each), 0) > 1
+
 /** Keeps a fault up. A data workload shows whether the application has failed over by then, and it gets longer if not. */
 export function holdFault(context: StepContext): object[] {
-  const { workload, faultMs, workloads } = context
-  const mayFailOver = workload !== undefined && faultMs === undefined && workloads.reduce((pods, each) => pods + replicasOf(each), 0) > 1
+  const mayFailOver = context.workload !== undefined && context.faultMs === undefined && hasReplicas(context)
   return [{ wait: seconds(nodeLossMs(context)) }, ...(mayFailOver ? [{ wait: { failover: true }, within: seconds(failoverMs) }] : [])]
 }
 
@@ -127,12 +134,16 @@ export function killPods(context: StepContext): object[] {
   return turns.flatMap(turn => [{ together: turn.map(kill) }, ...awaitRecovery(context)])
 }
 
-export const canRollOut = ({ kind, spec, isCreated }: Workload): boolean =>
-  isCreated !== true &&
-  ['Deployment', 'StatefulSet', 'DaemonSet'].includes(kind) &&
-  spec.paused !== true &&
-  spec.updateStrategy?.type !== 'OnDelete' &&
-  (spec.updateStrategy?.rollingUpdate?.partition ?? 0) === 0
+/** Returns the reason why a changed template would not replace all pods of the workload, if it would not. */
+export function rolloutObstacleOf({ kind, spec, isCreated }: Workload): string | undefined {
+  if (isCreated === true) return 'an operator owns the pod template'
+  if (!['Deployment', 'StatefulSet', 'DaemonSet'].includes(kind)) return `a ${kind} has no rollouts`
+  if (spec.paused === true) return 'rollouts are paused'
+  if (spec.updateStrategy?.type === 'OnDelete') return 'the update strategy is OnDelete'
+  return (spec.updateStrategy?.rollingUpdate?.partition ?? 0) > 0 ? 'the update strategy has a partition' : undefined
+}
+
+const canRollOut = (workload: Workload): boolean => rolloutObstacleOf(workload) === undefined
 
 const versionLabels = ['app.kubernetes.io/version', 'helm.sh/chart']
 
@@ -269,10 +280,10 @@ export function replaceAllPods(context: StepContext): object[] {
   ]
 }
 
-/** A higher minimum stands for the load that makes an autoscaler add pods. */
-export function applyAfterScaling(context: StepContext): object[] {
-  const scaled = objectsOf(context.manifests, 'HorizontalPodAutoscaler').flatMap(autoscaler => {
-    const { object, written } = context.manifests.find(manifest => isAutoscalerOf(autoscaler, objectName(manifest.object))) ?? {}
+/** Returns the workloads to which an autoscaler can add a pod. */
+export const scalableWorkloads = ({ manifests }: Application) =>
+  objectsOf(manifests, 'HorizontalPodAutoscaler').flatMap(autoscaler => {
+    const { object, written } = manifests.find(manifest => isAutoscalerOf(autoscaler, objectName(manifest.object))) ?? {}
     if (object === undefined || written === undefined) return []
     const { replicas: initial = 1, ...spec } = object.spec
     const replicas = Math.min(autoscaler.spec.maxReplicas, (initial ?? 1) + 1)
@@ -280,6 +291,10 @@ export function applyAfterScaling(context: StepContext): object[] {
     const manifest = { ...object, spec: written.replicas === undefined ? spec : { ...spec, ...written } }
     return { autoscaler, manifest, replicas, target: { get: nameOf(object), ...namespaceOf(object) } }
   })
+
+/** A higher minimum stands for the load that makes an autoscaler add pods. */
+export function applyAfterScaling(context: StepContext): object[] {
+  const scaled = scalableWorkloads(context)
   if (scaled.length === 0) return []
   return [
     ...scaled.map(({ autoscaler, replicas }) => ({

@@ -1,22 +1,66 @@
 // Says what the standard scenarios leave untested for an application.
 
-import { firstNames } from '../../../runtime/std/index.js'
+import { addToMultimap, firstNames } from '../../../runtime/std/index.js'
 import { isTransientHook } from '../../manifests/index.js'
-import { type Application, imagesOf, objectsOf, type ScenarioSettings } from './application.js'
+import { objectName } from '../diagnosis/index.js'
+import { type Application, imagesOf, isJob, objectsOf, type ScenarioSettings, type Workload } from './application.js'
 import { type Scenario, scenarios } from './catalogue.js'
 import { possiblePrimaries, primariesMax } from './failover-steps.js'
 import { nodeGraceSeconds } from './setup/cluster-plan.js'
-import { canRollOut, dnsOutageMs, failoverMs, livenessMs, nameOf, nodeLossMs, seconds } from './steps.js'
+import { dnsOutageMs, failoverMs, livenessMs, nodeLossMs, rolloutObstacleOf, scalableWorkloads, seconds } from './steps.js'
+
+type Selection = Readonly<Record<'selected' | 'applied', readonly Scenario[]>>
 
 const listedNamesMax = 4
+/** What a scenario needs in order to run. The others need a data workload, or have a reason for each workload. */
+const needsByScenario: Readonly<Record<string, string>> = {
+  'node-lost': 'a Service or a movable pod, and neither runc nor --workload',
+  'zone-dies': 'several zones, and more nodes than zones',
+  'dns-down': '--runtime',
+  reapply: 'an autoscaler that can add a pod'
+}
 const shortName = (image: string): string => image.replace(/^.*\/|@.*/g, '')
 
+/** Returns the reason why the scenario leaves the workload alone, if it does. */
+export function skipReasonOf({ name, activities }: Scenario, workload: Workload, application: Application): string | undefined {
+  if (name === 'rollout') return rolloutObstacleOf(workload)
+  if (name === 'replace-all' && workload.kind === 'Pod') return 'nothing would replace a bare Pod'
+  if (activities?.includes('eviction') && workload.kind === 'DaemonSet') return 'a drain does not evict the pods of a DaemonSet'
+  if (name !== 'reapply') return undefined
+  const isScaled = scalableWorkloads(application).some(({ manifest }) => objectName(manifest) === objectName(workload))
+  return isScaled ? undefined : 'no autoscaler can add a pod'
+}
+
+/** Names every scenario that did not run, and every workload that a scenario left alone. No list is cut short. */
+function describeSkips(application: Application, { workload }: ScenarioSettings, { selected, applied }: Selection): string[] {
+  const scenariosByNeed = new Map<string, string[]>()
+  const workloadsByClause = new Map<string, string[]>()
+  const dataNeed = workload === undefined ? '--workload' : 'replicas on several nodes'
+  for (const scenario of selected) {
+    const { name } = scenario
+    if (!applied.includes(scenario) && name !== 'rollout' && name !== 'replace-all') {
+      addToMultimap(scenariosByNeed, needsByScenario[name] ?? dataNeed, name)
+      continue
+    }
+    for (const each of application.workloads) {
+      const reason = skipReasonOf(scenario, each, application)
+      if (reason !== undefined) addToMultimap(workloadsByClause, `${name} scenario, because ${reason}`, objectName(each))
+    }
+  }
+  return [
+    ...[...scenariosByNeed].map(([need, names]) => `${names.join(', ')} did not run: that needs ${need}.`),
+    ...[...workloadsByClause].map(([clause, names]) => `${names.join(', ')} took no part in the ${clause}.`)
+  ]
+}
+
 export function untestedWarnings(
-  { manifests, workloads, probes, primaryServices }: Application,
+  application: Application,
   settings: ScenarioSettings,
-  { selected, applied }: Readonly<Record<'selected' | 'applied', readonly Scenario[]>>,
+  { selected, applied }: Selection,
   isSimulated: (image: string) => boolean
 ): string[] {
+  const { manifests, workloads, probes, primaryServices } = application
+  const jobs = objectsOf(manifests).filter(object => isJob(object) && !isTransientHook({ object }))
   const ran = (...names: string[]): boolean => applied.some(({ name }) => names.includes(name))
   const about = (names: readonly string[], text: (list: string) => string, namesMax = listedNamesMax): string | false =>
     names.length > 0 && text(firstNames(names, namesMax))
@@ -51,23 +95,9 @@ export function untestedWarnings(
       returnedEarly,
       list => `${list} returned before the slowest liveness probe could fail. Add --for ${seconds(livenessMs(workloads))}.`
     ),
-    about(
-      objectsOf(manifests)
-        .filter(object => ['Job', 'CronJob'].includes(object.kind) && !isTransientHook({ object }))
-        .map(nameOf),
-      list => `These Jobs only had to start, and not to succeed: ${list}.`
-    ),
-    selected.length < scenarios.length &&
-      about(
-        selected.filter(scenario => !applied.includes(scenario)).map(({ name }) => name),
-        list => `These scenarios did not apply: ${list}.`
-      ),
-    ran('rollout') &&
-      about(
-        workloads.filter(workload => !canRollOut(workload)).map(nameOf),
-        list => `The rollout skipped these, because a changed template does not replace all their pods: ${list}.`
-      ),
-    selected.length < scenarios.length && 'Only the chosen scenarios ran.'
+    jobs.length > 0 && `These Jobs only had to start, and not to succeed or to survive a fault: ${jobs.map(objectName).join(', ')}.`,
+    ...describeSkips(application, settings, { selected, applied }),
+    selected.length < scenarios.length && `Only these scenarios were chosen: ${selected.map(({ name }) => name).join(', ')}.`
   ]
   return warnings.filter(warning => warning !== false)
 }

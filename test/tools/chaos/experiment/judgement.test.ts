@@ -2,8 +2,15 @@
 
 import t from 'tap'
 import { CrashRecord } from '../../../../lib/hosts/threads/control/crash-record.js'
-import { ExperimentApiClient, formatJunitReport, judgeExperiment, rejectedReport } from '../../../../lib/tools/chaos/experiment/index.js'
-import { watchForDisturbance } from '../../../../lib/tools/chaos/runner/disturbance.js'
+import {
+  ExperimentApiClient,
+  formatJunitReport,
+  judgeExperiment,
+  rejectedReport,
+  renderHtmlReport,
+  reportLines
+} from '../../../../lib/tools/chaos/experiment/index.js'
+import { watchForDisturbance, withoutDisturbedOutages } from '../../../../lib/tools/chaos/runner/disturbance.js'
 import { findingsText } from '../../../../lib/tools/findings/index.js'
 
 const check = (group, name = group) => ({ group, name, line: 1, result: 'failed', atMs: 0, tookMs: 0, detail: 'detail' })
@@ -78,6 +85,49 @@ t.test('a data check that passes in a disturbed run warns that it may have misse
   }
 })
 
+t.test('a stall takes away the pass of a data check, but not its failure', async t => {
+  const stall = { stall: 'kabuki stood still' }
+  const kept = { result: 'passed', checks: [{ ...check('workload'), result: 'passed' }], workload: { result: 'passed' } }
+  const lost = { checks: [check('workload')], workload: { result: 'failed', observed: [{ name: 'lost' }] } }
+  const undecided = { result: 'error', isDisturbed: true, workload: { result: 'unknown' }, checks: [{ result: 'skipped' }] }
+  t.match(judged(kept, stall), { ...undecided, errors: [/stood still.* hide a loss/] })
+  t.match(judged({ ...single, workload: kept.workload }, stall), { result: 'failed', warnings: [/stood still.* hide a loss/] })
+  t.equal(judged(lost, stall).result, 'failed')
+  t.equal(judged({ result: 'passed' }, stall).result, 'passed', 'a run without a data check passes')
+  t.equal(judged(kept, busy).result, 'passed', 'steady load only causes a warning')
+})
+
+t.test('a disturbance excuses only the outages that it overlaps', async t => {
+  const outages = [
+    { atMs: 0, lastedMs: 2_000, calls: 20 },
+    { atMs: 10_000, lastedMs: 5_000, calls: 50 }
+  ]
+  for (const [stallMs, expected] of [
+    [500, { share: 0.3, longestOutageMs: 5_000 }],
+    [2_000, { share: 0.5, longestOutageMs: 5_000 }],
+    [12_000, { share: 0.8, longestOutageMs: 2_000 }]
+  ] as const) {
+    const find = async ({ fromMs, untilMs }) => (fromMs <= stallMs && stallMs <= untilMs ? 'a stall' : undefined)
+    t.hasStrict(await withoutDisturbedOutages({ calls: 100, outages }, 1_000, find), expected)
+  }
+})
+
+t.test("every format of an experiment's report has its errors, notes and warnings", async t => {
+  const report = judged({ result: 'error', errors: ['first-text'], notes: ['second-text'], warnings: ['third-text'] })
+  const formats = [
+    reportLines(report, 80).join(),
+    formatJunitReport(report),
+    renderHtmlReport({ title: '', judgement: report, runs: [report] })
+  ]
+  for (const text of formats) for (const word of ['first-text', 'second-text', 'third-text']) t.match(text, word)
+})
+
+t.test('a failed run says that later steps did not run, unless they only wait', async t => {
+  const warningsAfter = name => judged({ checks: [check('step'), { ...check('step', name), result: 'skipped' }] }).warnings
+  t.strictSame(warningsAfter('drain worker-2'), ['run: a step failed, so the later steps did not run'])
+  t.strictSame(warningsAfter('wait 3s'), [])
+})
+
 t.test('findings with one cause are listed once, with their objects', async t => {
   t.strictSame(findingsText(judged(single).findings).split('\n'), [
     'FINDING 1  deployment/web has one-replica.',
@@ -90,12 +140,18 @@ t.test('findings with one cause are listed once, with their objects', async t =>
 
 t.test('a stalled process and a crashed component are disturbances, but a fault and a crashed container are not', async t => {
   const crashes = new CrashRecord()
+  const beforeMs = performance.now() - 1
+  const end = new AbortController()
+  t.teardown(() => end.abort())
   const target = { call: async () => ({ ...crashes }) }
-  const [stalled, crashed] = [await watchForDisturbance(target), await watchForDisturbance(target)]
+  const [stalled, crashed] = [await watchForDisturbance(target, end.signal), await watchForDisturbance(target, end.signal)]
   crashes.handleExit('worker-1/kubelet', 'killed')
   crashes.handleExit('worker-1/containers/web', 'failed: no')
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_100)
   t.match(await stalled(), /too busy \(kabuki stood still/)
+  t.match(await stalled({ ignoresSteadyLoad: true }), /stood still/)
+  t.equal(await stalled({ untilMs: beforeMs }), undefined, 'a stall does not explain what ended before it')
+  t.equal(await stalled({ fromMs: performance.now() + 60_000 }), undefined, 'a stall does not explain what begins after it')
   crashes.handleExit('worker-1/kubelet', 'failed: no')
   t.match(await crashed(), /crashed \(worker-1\/kubelet failed: no\)/)
 })

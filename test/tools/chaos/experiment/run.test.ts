@@ -31,12 +31,12 @@ steps:
 eventually: [{ get: cm/other, within: 1s }]`)
   t.equal(report.result, 'failed')
   const [steps, always] = [Array(3).fill('step passed'), ['always failed', 'always passed']]
-  t.strictSame(results(report), [...steps, ...always, 'eventually failed', 'eventually passed', 'probe failed', 'probe passed'])
+  t.strictSame(results(report), [...steps, ...always, 'eventually failed', 'probe failed', 'probe passed'])
   t.hasStrict(report.checks[3], { line: 4, detail: 'c: data.is is blue' })
   t.equal(report.probes[0].outages[0].fault, 'kill apiserver --for 3s')
-  t.ok(formatJunitReport(report).includes('tests="9" failures="3" errors="0"'))
+  t.ok(formatJunitReport(report).includes('tests="8" failures="3" errors="0"'))
   t.ok(formatJunitReport(report).includes('name="always, line 4: it is &#60;red&#62; &#38; \\u001b"'))
-  t.match(reportLines(report, 80).at(-1), /^FAILED: 3 of 9 checks/)
+  t.match(reportLines(report, 80).at(-1), /^FAILED: 3 of 8 checks/)
 })
 
 t.test('a probe detects a fault that is injected in the last step', async t => {
@@ -66,7 +66,7 @@ t.test('a failing step cancels parallel and later steps, and the injected faults
   - fault: { action: api, user: ann, fail: 500 }
   - together: [{ wait: 1m }, { wait: { get: pods }, within: 1s }]
   - fault: { action: kill, targets: [store] }`)
-  t.strictSame(results(report), ['step passed', 'step skipped', 'step failed', 'step skipped', 'eventually skipped'])
+  t.strictSame(results(report), ['step passed', 'step skipped', 'step failed', 'step skipped'])
   t.strictSame(report.deeds, ['api', 'heal'])
   t.strictSame(report.notes, ['x.yaml:3: steps[0]: this rule never fired, so it tested nothing: check its filters'])
 })
@@ -128,6 +128,23 @@ t.test('each example experiment states a question and an answer, and passes when
       t.equal(result, 'passed', `${name}, seed ${seed}`, { errors, failed: checks.filter(check => check.result === 'failed') })
     }
   }
+})
+
+t.test('the final health check covers DaemonSets, and is left out if no workload has a pod', async t => {
+  const workload = (kind, fields = '') => `${smallCluster}manifests:
+  - apiVersion: apps/v1
+    kind: ${kind}
+    metadata: { name: a }
+    spec: { ${fields}selector: { matchLabels: { app: a } }, template: { metadata: { labels: { app: a } }, spec: { containers: [{ name: a, image: nginx }] } } }
+`
+  const gate = '{ spec: { template: { spec: { schedulingGates: [{ name: never }] } } } }'
+  for (const [text, expected] of [
+    [`${workload('DaemonSet')}steps: [{ wait: 1s }]`, ['step passed', 'eventually passed']],
+    [`${workload('DaemonSet')}steps: [{ patch: daemonset/a, with: ${gate} }]`, ['step passed', 'eventually failed']],
+    [`${workload('Deployment', 'replicas: 0, ')}steps: [{ wait: 1s }]`, ['step passed']],
+    [`${workload('Deployment')}steps: [{ delete: deployment/a }]`, ['step passed']]
+  ])
+    t.strictSame(results(await runExperiment(text)), expected)
 })
 
 t.test('an experiment that injects a fault but checks nothing ends with an error', async t => {

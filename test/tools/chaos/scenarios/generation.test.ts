@@ -131,6 +131,33 @@ t.test('DNS stays down until the liveness probe could fail, or the report says t
   t.match(warnings, /only simulated: nginx/)
 })
 
+t.test('the report names each scenario that did not run, and each workload that a scenario left alone', async t => {
+  const application = applicationOf('one-node')
+  const [web] = application.workloads
+  const warningsOf = (workloads, skipped = []) => {
+    const applied = scenarios.filter(({ name }) => !skipped.includes(name))
+    return untestedWarnings({ ...application, workloads }, settings, { selected: scenarios, applied }, () => true).join('\n')
+  }
+  const variant = (kind, spec = {}) => ({ ...web, kind, spec: { ...web.spec, ...spec } })
+  const onDelete = variant('StatefulSet', { updateStrategy: { type: 'OnDelete' } })
+  for (const [workload, skipped, expected] of [
+    [onDelete, [], /statefulset\/web.shop took no part in the rollout .*OnDelete/],
+    [onDelete, ['rollout'], /statefulset\/web.shop took no part in the rollout .*OnDelete/],
+    [variant('StatefulSet', { updateStrategy: { rollingUpdate: { partition: 1 } } }), [], /rollout .*partition/],
+    [variant('Deployment', { paused: true }), ['rollout'], /rollout .*paused/],
+    [{ ...web, isCreated: true }, [], /rollout .*an operator/],
+    [variant('ReplicaSet'), [], /rollout .*a ReplicaSet has no rollouts/],
+    [variant('DaemonSet'), [], /daemonset\/web.shop took no part in the drain .*\n.*in the upgrade/],
+    [variant('Pod'), ['replace-all'], /pod\/web.shop took no part in the replace-all/],
+    [web, [], /deployment\/web.shop took no part in the reapply/],
+    [web, ['pod-pauses', 'api-down', 'reapply'], /pod-pauses, api-down did not run.*--workload.*\nreapply did not run.*autoscaler/]
+  ])
+    t.match(warningsOf([workload], skipped), expected)
+  t.notMatch(warningsOf([web]), /did not run|rollout|drain/)
+  const many = Array.from({ length: 30 }, (_, index) => ({ ...onDelete, metadata: { name: `db-${index}` } }))
+  t.match(warningsOf(many), /statefulset\/db-29 took no part in the rollout/)
+})
+
 const prepare = (objects, namespace) =>
   prepareManifests(
     objects.map(object => ({ object, file: 'f' })),

@@ -110,3 +110,18 @@ t.test('JUnit has a finding that no scenario showed, next to failed scenarios', 
   const account = { findings: [{ id: 'dead:service/a', title: 'It is dead.', evidence: [] }], untested: [], objects: [] }
   t.match(formatScenariosJunit('app', reportOf({ account })), /failures="3".*dead:service\/a/s)
 })
+
+t.test('every format says what was not tested, with or without findings', async t => {
+  const account = { findings: [], untested: [{ id: 'untested:deployment/idle', title: 'It has no pod.', evidence: [] }], objects: [] }
+  const [drain] = outcome.scenarios
+  const otherRuns = [{ ...drain.report, errors: ['first-text'], warnings: ['drain-2: second-text'] }]
+  for (const [scenarios, texts] of [
+    [[], ['No scenario ran.']],
+    [[{ ...drain, otherRuns }], ['first-text', 'second-text']]
+  ]) {
+    const report = reportOf({ account, scenarios })
+    const formats = [textOf(report), textOf(report, true), scenariosHtml('app', report), formatScenariosJunit('app', report)]
+    for (const text of [...formats, JSON.stringify(report)])
+      for (const expected of ['untested:deployment/idle', ...outcome.assumptions, ...outcome.warnings, ...texts]) t.match(text, expected)
+  }
+})

@@ -13,30 +13,32 @@ import { retryMs, slowTimeoutMs, type WorkloadContext } from './workload-client.
 const podsListedMax = 3
 
 /** Retries from each node in turn until the command names exactly one pod, because an election may be under way. */
-export function* resolveTargetCommand(
-  { host, pods, workload }: WorkloadContext,
-  api: ExperimentApiClient,
-  { command, hits, path }: TargetCommand
-): Task<ResolvedTarget> {
+export function* resolveTargetCommand(context: WorkloadContext, api: ExperimentApiClient, command: TargetCommand): Task<ResolvedTarget> {
+  const { host, workload } = context
   const deadlineMs = host.nowMs() + workload.withinMs
   for (let attempt = 0; ; yield* sleep(host, retryMs)) {
-    const list = yield* api.list({ ...selectAll('pods'), selector: `!${workloadClientLabel}` })
-    const { stdout, stderr, failure } = yield* pods.exec(pods.nodeAt(attempt++), command, slowTimeoutMs(workload))
-    const found = list.ok && failure === '' ? findNamedPods(stdout, list.value.items, workload.namespace) : []
-    if (found.length === 1) return targetOf(found[0] as TracedObject, hits)
-    if (host.nowMs() < deadlineMs) continue
-    const names = firstNames(
-      found.map(({ metadata }) => metadata.name),
-      podsListedMax
-    )
-    const reason = list.ok
-      ? failure || (names ? `it named ${names}` : `it printed "${excerptOf(stdout) || excerptOf(stderr)}"`)
-      : describeApiError(list.error)
-    throw new ExperimentRunError(
-      `it did not print the name, IP address or DNS name of one pod within ${formatDuration(workload.withinMs)}: ${reason}`,
-      path
-    )
+    const answer = yield* runTargetCommand(context, api, command, attempt++)
+    if (typeof answer !== 'string') return answer
+    const problem = `it did not print the name, IP address or DNS name of one pod within ${formatDuration(workload.withinMs)}`
+    if (host.nowMs() >= deadlineMs) throw new ExperimentRunError(`${problem}: ${answer}`, command.path)
   }
+}
+
+/** Runs the command once. Returns the reason if it does not name exactly one pod. */
+export function* runTargetCommand(
+  { pods, workload }: WorkloadContext,
+  api: ExperimentApiClient,
+  { command, hits }: TargetCommand,
+  attempt: number
+): Task<ResolvedTarget | string> {
+  const list = yield* api.list({ ...selectAll('pods'), selector: `!${workloadClientLabel}` })
+  if (!list.ok) return describeApiError(list.error)
+  const { stdout, stderr, failure } = yield* pods.exec(pods.nodeAt(attempt), command, slowTimeoutMs(workload))
+  if (failure !== '') return failure
+  const found = findNamedPods(stdout, list.value.items, workload.namespace)
+  if (found.length === 1) return targetOf(found[0] as TracedObject, hits)
+  const names = found.map(({ metadata }) => metadata.name)
+  return names.length > 0 ? `it named ${firstNames(names, podsListedMax)}` : `it printed "${excerptOf(stdout) || excerptOf(stderr)}"`
 }
 
 /** Returns the running pods that the text names. A name without a namespace prefers the pods in `namespace`. */

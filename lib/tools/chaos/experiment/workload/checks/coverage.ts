@@ -1,4 +1,5 @@
-// Says what a history without anomalies does not prove. A pass needs enough successful operations, and writes near a fault.
+// Says what a history without anomalies does not prove. A pass needs enough successful operations, writes near a
+// fault, and the failovers that the experiment relies on.
 
 import { firstLines, firstNames, formatCount } from '../../../../../runtime/std/index.js'
 import type { FaultPeriod } from '../../timeline.js'
@@ -25,6 +26,9 @@ export function findMissingEvidence(run: RecordedRun): string {
     if (count < countMin)
       return `only ${count} of ${formatCount(all.length, kind)} succeeded, and a verdict needs ${countMin}: add the step \`wait: { writes: ${successesMin} }\``
   }
+  const early = faults.find(({ isFailoverMissing }) => isFailoverMissing)
+  if (early !== undefined)
+    return `${early.description} ended before a failover was seen, so a loss in one could not show: make the fault last longer, or see "Failovers" in docs/reference/workloads.md if you expect none`
   const injected = faults.filter(({ isOtherStep }) => isOtherStep !== true)
   const relevant = injected.length > 0 ? injected : faults
   const untested = untestedFaults({ ...run, faults: relevant })
