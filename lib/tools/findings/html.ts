@@ -5,7 +5,7 @@ import { type Finding, groupByCause, type PodChain } from './finding.js'
 import { patchText } from './text.js'
 import type { Judgement } from './verdict.js'
 
-const words = { passed: 'Passed', failed: 'Failed', error: 'No verdict' } as const
+export const verdictWords = { passed: 'Passed', failed: 'Failed', error: 'No verdict' } as const
 
 function chainHtml(chain: PodChain | undefined): string {
   if (chain === undefined) return ''
@@ -29,7 +29,7 @@ function causeHtml(findings: readonly [Finding, ...Finding[]]): string {
 export function findingsHtml({ result, findings, accepted }: Judgement, remarks: readonly string[]): string {
   const list = (all: readonly Finding[]): string => groupByCause(all).map(causeHtml).join('\n')
   const count = findings.length === 0 ? '' : `: ${formatCount(findings.length, 'finding')}`
-  return `<p class="verdict result-${result}"><b>${words[result]}${count}</b>\n${escapeHtml(remarks.join('\n'))}</p>
+  return `<p class="verdict result-${result}"><b>${verdictWords[result]}${count}</b>\n${escapeHtml(remarks.join('\n'))}</p>
 ${list(findings)}
 ${accepted.length === 0 ? '' : `<details><summary>${accepted.length} accepted</summary>${list(accepted)}</details>`}`
 }

@@ -2,7 +2,7 @@
 
 export { formatAcceptLines, parseAcceptFile } from './accept-file.js'
 export { type Finding, findingId, mergeFindings, type PodChain, violationFindings } from './finding.js'
-export { findingsHtml } from './html.js'
+export { findingsHtml, verdictWords } from './html.js'
 export { formatJunitXml, type TestCase } from './junit.js'
 export { SecretFilter } from './secret-filter.js'
 export { acceptedLines, fieldLines, findingsText, hangingIndent, shortFindingsText, unwrappedFieldLines } from './text.js'

@@ -26,6 +26,12 @@ export const unwrappedFieldLines = (name: string, text: string | undefined): str
 export const patchText = ({ description, result, isOffered }: NonNullable<Finding['patch']>): string =>
   isOffered ? `${description} ${result}` : result
 
+const listIds = (findings: readonly Finding[]): string =>
+  firstNames(
+    findings.map(({ id }) => id),
+    listedMax
+  )
+
 /** Lists each cause once. The title, the evidence and the command are those of its first object. */
 export const findingsText = (findings: readonly Finding[]): string =>
   groupByCause(findings)
@@ -37,15 +43,7 @@ export const findingsText = (findings: readonly Finding[]): string =>
         ),
         ...fieldLines(patch?.isOffered === true ? 'patch' : 'no patch', patch && patchText(patch)),
         ...unwrappedFieldLines('id', id),
-        ...fieldLines(
-          'likewise',
-          others.length === 0
-            ? undefined
-            : firstNames(
-                others.map(other => other.id),
-                listedMax
-              )
-        ),
+        ...fieldLines('likewise', others.length === 0 ? undefined : listIds(others)),
         ...unwrappedFieldLines('replay', replay && toPrintableLine(replay)),
         ...unwrappedFieldLines('watch', watch && toPrintableLine(watch))
       ].join('\n')
@@ -80,13 +78,4 @@ function ordinaryLines(heading: string, findings: readonly Finding[]): string[] 
 }
 
 export const acceptedLines = (accepted: readonly Finding[]): string[] =>
-  accepted.length === 0
-    ? []
-    : hangingIndent(
-        '',
-        `Accepted ${formatCount(accepted.length, 'finding')}: ${firstNames(
-          accepted.map(({ id }) => id),
-          listedMax
-        )}`,
-        2
-      )
+  accepted.length === 0 ? [] : hangingIndent('', `Accepted ${formatCount(accepted.length, 'finding')}: ${listIds(accepted)}`, 2)

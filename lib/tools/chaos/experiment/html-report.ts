@@ -4,7 +4,7 @@
 // The page is self-contained, has no scripts, and escapes all text.
 
 import { escapeHtml, formatDuration } from '../../../runtime/std/index.js'
-import { findingsHtml, type Judgement } from '../../findings/index.js'
+import { findingsHtml, type Judgement, verdictWords } from '../../findings/index.js'
 import { type ExperimentReport, reportLines } from './report.js'
 import { type FaultPeriod, formatSeconds, type Sample, type Timeline, type TimelineSeries } from './timeline.js'
 
@@ -39,7 +39,6 @@ text { fill: var(--faint); font-size: 12px } line { stroke: var(--line) }
 .succeeded { fill: var(--call); opacity: 0.7 } .failed { stroke: var(--warn); stroke-width: 1.5 } .lost, .nonlinearizable { fill: var(--bad); stroke: var(--back) }
 `
 
-const verdicts = { passed: 'Passed', failed: 'Failed', error: 'No verdict' } as const
 /** Each outcome has its own shape, so that colour is not needed. Later ones are drawn on top. */
 const markers = {
   succeeded: { label: 'succeeded', shape: 'm-2.5 0a2.5 2.5 0 1 0 5 0a2.5 2.5 0 1 0-5 0' },
@@ -82,7 +81,7 @@ function renderRun(run: ExperimentReport, title: string, isOnlyRun: boolean): st
   const { question, file, result, workload, timeline } = run
   const heading = question || file
   return `<section>
-<h2>${heading === title ? 'Timeline' : `${escapeHtml(heading)} <span class="result-${result}">${verdicts[result]}</span>`}</h2>
+<h2>${heading === title ? 'Timeline' : `${escapeHtml(heading)} <span class="result-${result}">${verdictWords[result]}</span>`}</h2>
 ${workload === undefined ? '' : `<p>${escapeHtml(workload.summary)}</p>`}
 ${timeline === undefined ? '' : renderTimeline(timeline)}
 <details${isOnlyRun ? ' open' : ''}><summary>Full report</summary><pre>${escapeHtml(reportLines(run, textWidth).slice(1).join('\n').trim())}</pre></details>

@@ -4,19 +4,8 @@ import type { ClusterStatus } from '../../../kubernetes/health/index.js'
 import { isIndeterminate } from '../../checkers/index.js'
 import type { ChaosRound } from './checked-fault-round.js'
 
-export interface ChaosRunCounts {
-  readonly operations: number
-  readonly acknowledged: number
-  readonly inDoubt: number
-  readonly recoveredMs: number
-  readonly exercised: Readonly<Record<string, number>>
-}
-
 export class ChaosRunStats {
-  #operations = 0
-  #acknowledged = 0
-  #indeterminate = 0
-  #recoveredMs = 0
+  readonly #totals = { operations: 0, acknowledged: 0, inDoubt: 0, recoveredMs: 0 }
   readonly #exercised = new Map<string, number>()
   #leaders: Readonly<Record<string, string>> | undefined
   #term = 0
@@ -27,13 +16,10 @@ export class ChaosRunStats {
     const restarts = actors.reduce((sum, actor) => sum + actor.restarts, 0)
     if (this.#leaders !== undefined) {
       this.#increment('election', term > this.#term ? 1 : 0)
-      for (const component of ['controller-manager', 'scheduler'])
-        this.#increment(
-          `${component} failover`,
-          leaders[component] !== undefined && this.#leaders[component] !== undefined && leaders[component] !== this.#leaders[component]
-            ? 1
-            : 0
-        )
+      for (const component of ['controller-manager', 'scheduler']) {
+        const both = [this.#leaders[component], leaders[component]]
+        this.#increment(`${component} failover`, !both.includes(undefined) && both[0] !== both[1] ? 1 : 0)
+      }
       this.#increment('restart', Math.max(0, restarts - this.#restarts))
     }
     // Remember the previous leader of a component that currently has none.
@@ -46,10 +32,10 @@ export class ChaosRunStats {
     const { operations } = recorder
     const writes = operations.filter(({ verb }) => verb !== 'get' && verb !== 'list')
     const indeterminate = writes.filter(isIndeterminate).length
-    this.#operations += operations.length
-    this.#acknowledged += writes.filter(({ outcome }) => outcome !== undefined && outcome.kind !== 'failed').length
-    this.#indeterminate += indeterminate
-    this.#recoveredMs = Math.max(this.#recoveredMs, Math.round(recoveredMs))
+    this.#totals.operations += operations.length
+    this.#totals.acknowledged += writes.filter(({ outcome }) => outcome !== undefined && outcome.kind !== 'failed').length
+    this.#totals.inDoubt += indeterminate
+    this.#totals.recoveredMs = Math.max(this.#totals.recoveredMs, Math.round(recoveredMs))
     this.#increment('indefinite write', indeterminate)
     this.#increment('conflict', operations.filter(({ outcome }) => outcome?.kind === 'failed' && outcome.reason === 'Conflict').length)
     this.#increment('page of a list', operations.filter(({ firstPage }) => firstPage !== undefined).length)
@@ -60,14 +46,8 @@ export class ChaosRunStats {
     }
   }
 
-  counts(): ChaosRunCounts {
-    return {
-      operations: this.#operations,
-      acknowledged: this.#acknowledged,
-      inDoubt: this.#indeterminate,
-      recoveredMs: this.#recoveredMs,
-      exercised: Object.fromEntries(this.#exercised)
-    }
+  counts() {
+    return { ...this.#totals, exercised: Object.fromEntries(this.#exercised) }
   }
 
   #increment(name: string, amount: number): void {
