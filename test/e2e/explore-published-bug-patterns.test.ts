@@ -65,7 +65,7 @@ t.test('each mishandled field is reported under its own heading', longTest, asyn
       `spec.backup ${crash}:scheduleOf`,
       'spec.locale not-applied:configmap:default/orders:data.locale',
       'spec.resources note:ignored:spec.resources',
-      'spec.storage not-applied:statefulset:default/orders:spec.volumeClaimTemplates.spec.resources.requests.storage',
+      'spec.storage not-applied:statefulset:default/orders:spec.volumeClaimTemplates.spec.resources.requests.storage:lower',
       'spec.tls note:fails:field:orders:spec.tls:set',
       `spec.tlsSecret ${crash}:certificateOf`
     ],
@@ -98,7 +98,7 @@ t.test('a crash during volume expansion is found only with `resize`', longTest, 
   const [{ findings, text }, fixed, withoutResize] = await Promise.all(
     [options, { ...options, isMended: true }, { plans: ['kill:*'] }].map(item => exploreOperator(name, item))
   )
-  t.match(idsOf(findings).join(' '), /^differs:persistentvolumeclaim:\S+storage$/, 'the claim stays small', { text })
+  t.match(idsOf(findings).join(' '), /^differs:persistentvolumeclaim:\S+storage:lower$/, 'the claim stays small', { text })
   assertAllPlansPass(t, fixed)
   assertAllPlansPass(t, withoutResize)
 })

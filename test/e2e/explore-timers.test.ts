@@ -65,7 +65,7 @@ t.test('the objects of a schedule are no duplicates, and their first creation al
   const report = await exploreOperator(t, reconcile, ['refuse:1-create:patch:configmaps:run-*'], 65_000, { clock: true })
   t.strictSame(
     [report.plans.length, report.findings.map(({ id }) => id)],
-    [1, ['differs:configmap:default/first:data.degraded']],
+    [1, ['differs:configmap:default/first:data.degraded:unexpected']],
     report.text
   )
 })

@@ -45,7 +45,7 @@ t.test('write loops, restarts and deletions in an idle cluster are anomalies', a
   ]
   for (const [name, whileIdle, title, step] of rows)
     t.strictSame(
-      findAnomalies(reference, buildRun(whileIdle, step)).map(anomaly => [anomaly.title, anomaly.isNote]),
+      findAnomalies(reference, buildRun(whileIdle, step)).map(anomaly => [anomaly.leads[0].title, anomaly.isNote]),
       title === undefined ? [] : [[title, false]],
       name
     )
@@ -64,7 +64,7 @@ t.test('during the `silent` fault, an operator panic counts as a crash, but an e
   const oraclesOf = (output: string) => {
     const exits = [{ step: 'create', user: 'operator', code: 1, signal: null, output }]
     const run = buildRun(() => undefined)
-    return findAnomalies(reference, { ...run, exits, plan: { ...(run.plan as Plan), kind: 'silent' } }).map(({ oracle }) => oracle)
+    return findAnomalies(reference, { ...run, exits, plan: { ...(run.plan as Plan), kind: 'silent' } }).map(({ leads }) => leads[0].oracle)
   }
   t.strictSame([oraclesOf('leader election lost'), oraclesOf('panic: nil map')], [[], ['crash']])
 })

@@ -106,21 +106,29 @@ t.test('anomalies are grouped into findings by their cause', async t => {
       [`finding ${missingSecretId} kill:1 2/2 0/4 +1`]
     ],
     [
-      'an earlier fault with more missing objects joins the same finding',
-      [replayed('second', 'kill:2'), once('first second ready', 'kill:1')],
-      [`finding ${missingSecretId} kill:2 2/2 0/4 +1`]
+      'another missing object is not hidden in the finding of the first',
+      [replayed('second', 'kill:2'), replayed('first second ready', 'kill:1')],
+      [`finding ${missingSecretId} kill:2 2/2 0/5 +1`, 'finding missing:secret:default/first kill:1 2/2 0/5 +0']
     ],
     [
-      'a consequence on its own joins the finding of its cause',
-      [once('command', 'kill:2'), replayed('mark command', 'kill:1')],
-      ['finding differs:widget:default/web:metadata.annotations.markedAt kill:1 2/2 0/4 +1']
+      'symptoms that only occur together give one finding',
+      [replayed('first second ready', 'kill:1'), once('first second', 'kill:2')],
+      ['finding missing:secret:default/first kill:1 2/2 0/4 +1']
+    ],
+    [
+      'a consequence that also occurs on its own is a finding of its own',
+      [replayed('command', 'kill:2'), replayed('mark command', 'kill:1')],
+      [
+        'finding differs:widget:default/web:metadata.annotations.markedAt:absent kill:1 2/2 0/5 +0',
+        'finding not-run:exec.default/web-N:.enable kill:2 2/2 0/5 +0'
+      ]
     ],
     [
       'two causes with the same consequence give two findings',
       [replayed('first ready', 'kill:1'), replayed('mark ready', 'kill:2')],
       [
         'finding missing:secret:default/first kill:1 2/2 0/5 +0',
-        'finding differs:widget:default/web:metadata.annotations.markedAt kill:2 2/2 0/5 +0'
+        'finding differs:widget:default/web:metadata.annotations.markedAt:absent kill:2 2/2 0/5 +0'
       ]
     ],
     [

@@ -45,17 +45,17 @@ const benignCases: Record<string, OracleCase> = {
   'two members that swap their places in the status are a note': {
     play: (s, hasFault) =>
       s.operator.put('Widget web', { status: { nodes: hasFault ? { 1: 'waiting', 2: 'joining' } : { 1: 'joining', 2: 'waiting' } } }),
-    expectedKeys: ['(differs:widget:default/web:status.nodes.1)']
+    expectedKeys: ['(differs:widget:default/web:status.nodes.1:wrong)']
   },
   'a status that lists a replaced Secret is a note': {
     plan: { kind: 'drift', child: { resource: 'secrets', namespace: 'default', name: 'ca', how: 'delete' } },
     play: (s, hasFault) => s.operator.put('Widget web', { status: { bundle: Array(hasFault ? 2 : 1).fill({ issuer: 'CN=ca' }) } }),
-    expectedKeys: ['(differs:widget:default/web:status.bundle.2.issuer)']
+    expectedKeys: ['(differs:widget:default/web:status.bundle.2.issuer:unexpected)']
   },
   'an error that stays after a Secret is replaced is no note': {
     plan: { kind: 'drift', child: { resource: 'secrets', namespace: 'default', name: 'ca', how: 'delete' } },
     play: (s, hasFault) => s.operator.put('Widget web', { status: { issuer: 'CN=ca', ...(hasFault && { problem: 'no CA' }) } }),
-    expectedKeys: ['differs:widget:default/web:status.problem'],
+    expectedKeys: ['differs:widget:default/web:status.problem:unexpected'],
     waits: true
   },
   'a Unix timestamp is ignored even if all reference runs share it': {
@@ -197,7 +197,7 @@ const benignCases: Record<string, OracleCase> = {
     plan: { kind: 'drift', child: { resource: 'jobs.batch', namespace: 'default', name: 'work', how: 'delete' } },
     before: s => [s.operator.put('Job work'), s.operator.put('Widget web', { status: { succeeded: 1 } })],
     play: (s, hasFault) => hasFault && [s.user.remove('Job work'), s.operator.put('Widget web', { status: { succeeded: 0 } })],
-    expectedKeys: ['(differs:widget:default/web:status.succeeded)']
+    expectedKeys: ['(differs:widget:default/web:status.succeeded:lower)']
   },
   'skipping intermediate work after a watch gap is ignored': {
     ...skipping,
@@ -249,7 +249,7 @@ const benignCases: Record<string, OracleCase> = {
       s.operator.put('StatefulSet new', { spec: { seed: hasFault ? 2 : 1 } })
     ],
     control: s => [s.step('back'), s.user.put('Widget new'), s.operator.put('StatefulSet new', { spec: { seed: 2 } })],
-    expectedKeys: ['(differs:statefulset:default/new:spec.seed)'],
+    expectedKeys: ['(differs:statefulset:default/new:spec.seed:higher)'],
     waits: true
   },
   'a deleted child may be recreated with a new password': {
@@ -302,7 +302,7 @@ const benignCases: Record<string, OracleCase> = {
 const bugCases: Record<string, OracleCase> = {
   'a status counter that stays too low is reported': {
     play: (s, hasFault) => s.operator.put('Widget web', { status: { reconciledShards: hasFault ? 1 : 2 } }),
-    expectedKeys: ['differs:widget:default/web:status.reconciledShards'],
+    expectedKeys: ['differs:widget:default/web:status.reconciledShards:lower'],
     waits: true
   },
   'an edited ConfigMap excuses no lost claim': {
@@ -349,18 +349,18 @@ const bugCases: Record<string, OracleCase> = {
   },
   'a missing timestamp annotation is reported': {
     play: (s, hasFault) => hasFault || s.operator.put('Widget web', { metadata: { annotations: { updatedAt: s.time() } } }),
-    expectedKeys: ['differs:widget:default/web:metadata.annotations.updatedAt'],
+    expectedKeys: ['differs:widget:default/web:metadata.annotations.updatedAt:absent'],
     harm: 'missing write: update widgets default/web',
     waits: true
   },
   'a masked value that is missing is reported': {
     play: (s, hasFault) => s.operator.put('Secret web', hasFault ? {} : secret(s.randomSuffix())),
-    expectedKeys: ['differs:secret:default/web:data.password'],
+    expectedKeys: ['differs:secret:default/web:data.password:absent'],
     waits: true
   },
   'a duplicated list item is reported': {
     play: (s, hasFault) => s.operator.put('Deployment web', { spec: { env: Array(hasFault ? 2 : 1).fill({ name: 'A' }) } }),
-    expectedKeys: ['differs:deployment:default/web:spec.env.A.2.name'],
+    expectedKeys: ['differs:deployment:default/web:spec.env.A.2.name:unexpected'],
     harm: 'create deployments default/web',
     waits: true
   },
@@ -369,13 +369,13 @@ const bugCases: Record<string, OracleCase> = {
       s.operator.put('Widget web', { status: { phase: 'Growing' } }),
       hasFault || s.operator.put('Widget web', { status: { phase: 'Done' } })
     ],
-    expectedKeys: ['differs:widget:default/web:status.phase'],
+    expectedKeys: ['differs:widget:default/web:status.phase:wrong'],
     harm: 'update widgets default/web, made only 1 of 2 times',
     waits: true
   },
   'an outdated observedGeneration is reported': {
     play: (s, hasFault) => s.operator.put('Widget web', { metadata: { generation: 2 }, status: { observedGeneration: hasFault ? 1 : 2 } }),
-    expectedKeys: ['differs:widget:default/web:status.observedGeneration'],
+    expectedKeys: ['differs:widget:default/web:status.observedGeneration:wrong'],
     waits: true
   },
   'a reference to the previous owner with the same name is reported': {
@@ -384,7 +384,7 @@ const bugCases: Record<string, OracleCase> = {
       s.user.replace('Widget web')
       if (!hasFault) s.operator.put('ConfigMap web', { data: { owner: s.get('Widget web').metadata.uid } })
     },
-    expectedKeys: ['differs:configmap:default/web:data.owner'],
+    expectedKeys: ['differs:configmap:default/web:data.owner:wrong'],
     waits: true
   },
   'a password that differs from its copy is reported': {
@@ -434,7 +434,7 @@ const bugCases: Record<string, OracleCase> = {
   },
   'a status that lacks its only condition is reported': {
     play: (s, hasFault) => hasFault || s.operator.put('Widget web', { status: { conditions: [condition('Ready', 'False')] } }),
-    expectedKeys: ['differs:widget:default/web:status.conditions.Ready.status'],
+    expectedKeys: ['differs:widget:default/web:status.conditions.Ready.status:absent'],
     waits: true
   },
   'repeating the command of an earlier step is reported': {
@@ -448,7 +448,7 @@ const bugCases: Record<string, OracleCase> = {
       s.step('delete')
       s.kubernetes.remove('ConfigMap web')
     },
-    expectedKeys: ['differs:configmap:default/web:data.a']
+    expectedKeys: ['differs:configmap:default/web:data.a:wrong']
   },
   'a workload that depends on whether the operator saw a step is reported': {
     ...skipping,
@@ -458,7 +458,7 @@ const bugCases: Record<string, OracleCase> = {
       s.operator.put('StatefulSet web', { spec: { replicas: hasFault ? 2 : 3 } })
     },
     control: s => [s.step('back'), s.operator.put('StatefulSet web', { spec: { replicas: 2 } })],
-    expectedKeys: ['differs:statefulset:default/web:spec.replicas'],
+    expectedKeys: ['differs:statefulset:default/web:spec.replicas:lower'],
     waits: true
   },
   'not catching up on an object that was created in a missed step is reported': {
@@ -587,7 +587,7 @@ for (const [name, row] of Object.entries({ ...benignCases, ...bugCases }))
     if (name in benignCases) {
       const bugs = findAnomalies(reference, buildRun(true, true), row.control && controlScript.run()).filter(({ isNote }) => !isNote)
       const ids = bugs.flatMap(({ symptoms }) => symptoms.map(({ id }) => id))
-      t.ok(ids.includes('differs:configmap:default/bystander:data.a'), 'a bug next to the excused difference is reported')
+      t.ok(ids.includes('differs:configmap:default/bystander:data.a:wrong'), 'a bug next to the excused difference is reported')
     }
     if (row.harm !== undefined) t.equal(anomalies[0]?.symptoms[0].harm?.(), row.harm)
   })

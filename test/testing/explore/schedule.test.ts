@@ -54,7 +54,7 @@ t.test('later ticks are no difference, but a duplicate, a missing Job and a wron
   t.strictSame(keysOf([60, 120, 180, 240, 300]), [])
   t.strictSame(keysOf([60, 61, 120]), ['extra:job:default/web-*'])
   t.strictSame(keysOf([]), ['missing:job:default/web-*'])
-  t.strictSame(keysOf([60, 120], { phase: 'Degraded' }), ['differs:widget:default/web:status.phase'])
+  t.strictSame(keysOf([60, 120], { phase: 'Degraded' }), ['differs:widget:default/web:status.phase:wrong'])
   t.match(describeFacts(reference, 0)[2], /creates Job default\/web-\* every 1m.* ignores Widget default\/web .status.active/)
 })
 

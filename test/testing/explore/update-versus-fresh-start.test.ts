@@ -74,7 +74,7 @@ const rejection = { type: 'Applied', status: 'False', message: 'the size cannot 
 
 const scenarios: [string, Scenario, string[]][] = [
   ['a correct operator has no symptoms', { a: data('1'), b: data('2'), update: data('2'), undo: data('1') }, []],
-  ['an ignored update is reported', { a: data('1'), b: data('2') }, ['not-applied:configmap:default/web:data.key']],
+  ['an ignored update is reported', { a: data('1'), b: data('2') }, ['not-applied:configmap:default/web:data.key:lower']],
   ['a leftover field is reported', { a: data(null), b: data('2'), update: data('2') }, ['left-behind:configmap:default/web:data.key']],
   [
     'a wrongly applied value is reported',
@@ -86,7 +86,7 @@ const scenarios: [string, Scenario, string[]][] = [
   [
     'an outdated status is reported',
     { a: status({ type: 'Big', status: 'False' }), b: status({ type: 'Big', status: 'True' }) },
-    ['not-applied:widget:default/web:status.conditions.Big.status']
+    ['not-applied:widget:default/web:status.conditions.Big.status:false']
   ],
   [
     'a random value is ignored',
@@ -109,12 +109,12 @@ const scenarios: [string, Scenario, string[]][] = [
   [
     'an immutable field that is ignored without a word is reported',
     { a: claims('1'), b: claims('2') },
-    ['not-applied:statefulset:default/web:spec.volumeClaimTemplates.size']
+    ['not-applied:statefulset:default/web:spec.volumeClaimTemplates.size:lower']
   ],
   [
     'a claim template is only a note if the claims are updated',
     { a: both(claims('1'), claim('1')), b: both(claims('2'), claim('2')), update: claim('2'), undo: claim('1') },
-    ['note not-applied:statefulset:default/web:spec.volumeClaimTemplates.size']
+    ['note not-applied:statefulset:default/web:spec.volumeClaimTemplates.size:lower']
   ],
   ['a false that a typed client drops is ignored', { update: put('Widget web', { spec: { fan: false } }) }, []],
   ['a variable that only an update sets is ignored', { a: variables(), b: variables(), update: variables('RESTARTED') }, []],
@@ -126,7 +126,7 @@ const scenarios: [string, Scenario, string[]][] = [
   [
     'an outdated number in an annotation is reported',
     { a: annotated('80'), b: annotated('90') },
-    ['not-applied:configmap:default/web:metadata.annotations.mark']
+    ['not-applied:configmap:default/web:metadata.annotations.mark:lower']
   ],
   [
     'an outdated file with a timestamp in it is reported',
@@ -136,7 +136,7 @@ const scenarios: [string, Scenario, string[]][] = [
   [
     'an immutable field is only a note if the operator warns about it',
     { a: claims('1'), b: claims('2'), update: script => script.record({ warnings: ['CannotResize'] }) },
-    ['note not-applied:statefulset:default/web:spec.volumeClaimTemplates.size']
+    ['note not-applied:statefulset:default/web:spec.volumeClaimTemplates.size:lower']
   ],
   [
     'a retained claim is only a note',
@@ -147,17 +147,17 @@ const scenarios: [string, Scenario, string[]][] = [
   [
     'an update that the status rejects is only a note',
     { a: data('1'), b: data('2'), update: status(rejection) },
-    ['note not-applied:configmap:default/web:data.key']
+    ['note not-applied:configmap:default/web:data.key:lower']
   ],
   [
     'a healthy condition does not excuse an ignored update',
     { a: data('1'), b: data('2'), update: status({ type: 'Degraded', status: 'False' }) },
-    ['not-applied:configmap:default/web:data.key']
+    ['not-applied:configmap:default/web:data.key:lower']
   ],
   [
     'a spec that the operator rewrites is only a note',
     { a: data('1'), b: data('2'), update: put('Widget web', { spec: { size: 'small' } }) },
-    ['note not-applied:widget:default/web:spec.size', 'note not-applied:configmap:default/web:data.key']
+    ['note not-applied:widget:default/web:spec.size', 'note not-applied:configmap:default/web:data.key:lower']
   ],
   [
     'an unapplied image change is reported',
@@ -183,7 +183,7 @@ const scenarios: [string, Scenario, string[]][] = [
   [
     'an error that stays in the status is reported',
     { b: status({ type: 'Failed', status: 'True' }), update: status({ type: 'Failed', status: 'True' }) },
-    ['unrecovered:widget:default/web:status.conditions.Failed.status']
+    ['unrecovered:widget:default/web:status.conditions.Failed.status:unexpected']
   ]
 ]
 for (const [title, scenario, expected] of scenarios) t.strictSame(summary(scenario), expected, title)
@@ -194,7 +194,7 @@ t.test('no excuse covers a bug next to it', async t => {
     if (!expected.every(id => id.startsWith('note '))) continue
     const ids = summary({ a: both(a, port(1)), b: both(b, port(2)), update: both(update, port(3)), undo })
     t.ok(
-      ids.some(id => /^\S+:service:default\/web:spec.port$/.test(id)),
+      ids.some(id => /^\S+:service:default\/web:spec.port:higher$/.test(id)),
       title
     )
   }
@@ -209,6 +209,45 @@ t.test('two ignored fields are two findings, unless the operator never updates t
     mergeUpdateFindings(observations, new Set(updatedKeys)).map(item => [item.change.id, ...item.otherPlans])
   t.strictSame(plansOf('Service default/web'), [['port'], ['type']])
   t.strictSame(plansOf(), [['port', 'type']])
+})
+
+t.test('opposite symptoms of updates are separate findings, also in an object that is never updated', async t => {
+  const port = (port: number | null): Work => put('Service web', { spec: { port } })
+  const rows: [title: string, Scenario[], updatedKeys: string[], ids: string[]][] = [
+    [
+      'a field is not set, and not removed',
+      [
+        { a: port(null), b: port(1) },
+        { a: port(1), b: port(null) }
+      ],
+      [],
+      ['not-applied:service:default/web:spec.port', 'left-behind:service:default/web:spec.port']
+    ],
+    [
+      'a number is not raised, and not lowered',
+      [
+        { a: port(1), b: port(2) },
+        { a: port(2), b: port(1) }
+      ],
+      ['Service default/web'],
+      ['not-applied:service:default/web:spec.port:lower', 'not-applied:service:default/web:spec.port:higher']
+    ],
+    [
+      'one update leaves a variable behind, and does not add another',
+      [{ a: variables('A'), b: variables('B') }],
+      ['Deployment default/web'],
+      ['not-applied:deployment:default/web:spec.env.B.name', 'left-behind:deployment:default/web:spec.env.A.name']
+    ]
+  ]
+  for (const [title, scenarios, updatedKeys, ids] of rows) {
+    const change = { id: 'edit', text: '' }
+    const observations = scenarios.map(scenario => ({ change, isOneField: true, status: 'finding', verdict: verdictFor(scenario) }))
+    t.strictSame(
+      mergeUpdateFindings(observations, new Set(updatedKeys)).map(finding => finding.ids),
+      ids.map(id => [id]),
+      title
+    )
+  }
 })
 
 t.test('three fields that stay in one object are one finding, which lists them all', async t => {
@@ -286,7 +325,7 @@ t.test('a crash is detected in both the fresh run and the updated run', async t 
 
 t.test('a crash while an update is undone does not hide that the update was ignored', async t => {
   const undo: Work = ({ facts }) => facts.exits.push({ step: 'undo', user: 'operator', code: 2, signal: null, output: 'panic: nil map' })
-  t.strictSame(summary({ a: data('1'), b: data('2'), undo }), ['not-applied:configmap:default/web:data.key'])
+  t.strictSame(summary({ a: data('1'), b: data('2'), undo }), ['not-applied:configmap:default/web:data.key:lower'])
   t.strictSame(summary({ a: data('1'), b: data('2'), update: data('2'), undo }), ['crash:nil.map'])
 })
 
@@ -335,7 +374,7 @@ t.test('a run that matches a fresh start has no anomaly, even if the reference r
   )
 })
 
-const ignoredData = 'not-applied:configmap:default/web:data.key'
+const ignoredData = 'not-applied:configmap:default/web:data.key:lower'
 
 t.test('a sample that never becomes ready excuses only a rollout that is held back', async t => {
   const image = (image: string): Work => put('Deployment web', { spec: { image } })
@@ -381,10 +420,11 @@ t.test('a rollout may also wait if the pods never become ready in the reference'
 })
 
 t.test('only an explicit rejection excuses a guessed text that cannot be taken back', async t => {
+  const id = 'not-applied:configmap:default/web:data.key:higher'
   const rows: [message: string, isGuess: boolean, expected: string][] = [
-    ['failed to parse the size', true, ignoredData],
-    ['failed to parse the size', false, `note ${ignoredData}`],
-    ['the size cannot be changed', true, `note ${ignoredData}`]
+    ['failed to parse the size', true, id],
+    ['failed to parse the size', false, `note ${id}`],
+    ['the size cannot be changed', true, `note ${id}`]
   ]
   for (const [message, isGuess, expected] of rows)
     t.strictSame(

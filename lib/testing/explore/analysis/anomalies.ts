@@ -1,4 +1,4 @@
-// Runs the oracles on a recorded run. The symptoms of one step are combined into an anomaly. Its leading symptom is the
+// Runs the oracles on a recorded run. The symptoms of one step are combined into an anomaly. Its first symptom is the
 // one that is closest to the root cause.
 
 import { addToMultimap } from '../../../runtime/std/index.js'
@@ -6,7 +6,7 @@ import { differencesOf, mayReplace, withoutReferenceErrors } from './differences
 import { normalizeRun, type Reference } from './fault-free-reference.js'
 import type { NormalizedRun } from './normalized-run.js'
 import type { NormalizedState } from './normalized-state.js'
-import { type Oracle, type OracleName, type StateDifference, type StepContext, type Symptom, symptomRanks } from './oracle.js'
+import { type Oracle, rankOf, type StateDifference, type StepContext, type Symptom, symptomRanks } from './oracle.js'
 import { isBenign } from './oracles/benign-differences.js'
 import { crashOracle } from './oracles/crash.js'
 import { deletionCountsOracle } from './oracles/deletion-counts.js'
@@ -43,15 +43,15 @@ const takeoverOracles: readonly Oracle[] = [stateOracle, maskedValuesOracle, upg
 const everyStepOracles: readonly Oracle[] = [crashOracle, deposedLeaderOracle, invariantsOracle]
 
 export interface Anomaly {
-  readonly oracle: OracleName
-  /** The id of the first symptom. Anomalies with the same cause usually have the same key. */
+  /** The id of the first symptom. */
   readonly key: string
   readonly isNote: boolean
   /** True if the fault had not fired yet, or if the run has no fault. */
   readonly isBeforeFault: boolean
   readonly step: string
-  readonly title: string
   readonly symptoms: readonly [Symptom, ...Symptom[]]
+  /** The symptoms that are not just consequences of others. Each can become a finding. */
+  readonly leads: readonly Symptom[]
 }
 
 /**
@@ -196,21 +196,24 @@ function controlStateAt(control: NormalizedRun, normalized: NormalizedRun, step:
     : undefined
 }
 
-function createAnomaly({ step, phase, fault }: StepContext, symptoms: [Symptom, ...Symptom[]]): Anomaly {
-  const [{ oracle, id, title, rank, excuse: noteReason }] = symptoms
-  const anomaly = {
-    oracle,
-    key: id,
-    title,
-    step: step.name,
-    symptoms,
-    isNote: noteReason !== undefined,
-    isBeforeFault: fault === undefined
-  }
-  if (phase === step || symptomRanks.indexOf(rank) <= symptomRanks.indexOf('deaf')) return anomaly
-  if (fault === 'upgrade') return { ...anomaly, oracle: 'upgrade', title: `After the upgrade, ${title}` }
-  return { ...anomaly, oracle: 'restart', title: `Restarting the idle operator changes the state: ${title}` }
+function createAnomaly(context: StepContext, symptoms: [Symptom, ...Symptom[]]): Anomaly {
+  const [{ id, excuse }] = symptoms
+  const leads = leadsOf(symptoms).map(symptom => withPhaseInTitle(context, symptom))
+  return { key: id, step: context.step.name, symptoms, leads, isNote: excuse !== undefined, isBeforeFault: context.fault === undefined }
 }
 
-const byRank = (a: Symptom, b: Symptom): number =>
-  symptomRanks.indexOf(a.rank) - symptomRanks.indexOf(b.rank) || (a.id < b.id ? -1 : a.id > b.id ? 1 : 0)
+/** A violated invariant does not identify its cause. A wrong object does not explain a wrong field in another one. */
+function leadsOf(symptoms: readonly Symptom[]): Symptom[] {
+  const rank = symptoms.find(symptom => symptom.rank !== 'promise')?.rank ?? 'promise'
+  const stateRanks = ['object', 'rest', 'field']
+  const ranks = stateRanks.includes(rank) ? stateRanks : [rank]
+  return symptoms.filter(symptom => symptom.rank === 'promise' || ranks.includes(symptom.rank))
+}
+
+function withPhaseInTitle({ step, phase, fault }: StepContext, symptom: Symptom): Symptom {
+  if (phase === step || rankOf(symptom) <= symptomRanks.indexOf('deaf')) return symptom
+  if (fault === 'upgrade') return { ...symptom, oracle: 'upgrade', title: `After the upgrade, ${symptom.title}` }
+  return { ...symptom, oracle: 'restart', title: `Restarting the idle operator changes the state: ${symptom.title}` }
+}
+
+const byRank = (a: Symptom, b: Symptom): number => rankOf(a) - rankOf(b) || (a.id < b.id ? -1 : a.id > b.id ? 1 : 0)

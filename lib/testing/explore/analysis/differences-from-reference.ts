@@ -42,6 +42,16 @@ export function withoutReferenceErrors(
   )
 }
 
+/** Tells in which direction a field is wrong. The result is part of an id, so opposite symptoms never share one. */
+export function directionOf({ expected, actual }: StateDifference): string {
+  if (actual === undefined) return 'absent'
+  if (expected === undefined) return 'unexpected'
+  if (/^(true|false)$/i.test(actual)) return actual.toLowerCase()
+  const hasSameUnit = /^\d+(m|[kMGT]|[KMGT]i)? \d+\1$/.test(`${actual} ${expected}`)
+  if (!hasSameUnit) return 'wrong'
+  return Number.parseInt(actual, 10) > Number.parseInt(expected, 10) ? 'higher' : 'lower'
+}
+
 export const isMissing = ({ path, expected, actual }: StateDifference): boolean => path === undefined && Number(actual) < Number(expected)
 export const isExtra = ({ path, expected, actual }: StateDifference): boolean => path === undefined && Number(actual) > Number(expected)
 /** Whether an extra object has the name of a missing one, apart from its number. */

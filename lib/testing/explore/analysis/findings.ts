@@ -1,13 +1,12 @@
-// Merges anomalies into findings, grouped by what differs from the reference. A race in the operator causes anomalies
-// in unrelated plans, so a finding is attributed to a fault only if it reproduces with that fault and rarely or never
-// without it.
+// Merges anomalies into findings, one for each symptom. A race in the operator causes anomalies in unrelated plans, so
+// a finding is attributed to a fault only if it reproduces with that fault and rarely or never without it.
 
-import { firstLines } from '../../../runtime/std/index.js'
+import { addToMultimap, firstLines } from '../../../runtime/std/index.js'
 import { type Anomaly, findAnomalies, phaseMatchesReference } from './anomalies.js'
 import type { Reference } from './fault-free-reference.js'
 import type { Plan } from './fault-plan.js'
 import { type IdGeneralizer, idGeneralizerFor } from './group-similar-objects.js'
-import { type OracleName, type Symptom, symptomRanks } from './oracle.js'
+import { type OracleName, rankOf, type Symptom } from './oracle.js'
 import type { RecordedRun } from './recorded-run.js'
 
 export interface ConfirmationRuns {
@@ -22,7 +21,7 @@ export interface ConfirmationRuns {
 export interface Finding {
   /** Identifies the difference independently of the plan, for example `missing:secret:default/web`. */
   readonly id: string
-  /** The ids of all merged anomalies. Which of them becomes `id` depends on the plans that ran. */
+  /** The ids of the symptom in each object that has it. Which of them becomes `id` depends on the plans that ran. */
   readonly ids: readonly string[]
   /** The less specific ids that earlier releases printed. An `--accept` file may still have them. */
   readonly formerIds?: readonly string[]
@@ -74,6 +73,7 @@ export const findingWithoutFault = (details: FindingDetails, times: number): Fin
 
 interface Observation {
   readonly anomaly: Anomaly
+  readonly lead: Symptom
   readonly run: RecordedRun
 }
 
@@ -90,17 +90,17 @@ export function mergeIntoFindings(reference: Reference, trials: readonly Confirm
   const checkedRuns = [...runs].filter(({ omitted }) => omitted === undefined)
   const controlOf = ({ plan }: RecordedRun): RecordedRun | undefined =>
     plan?.skips && controls.filter(({ omitted }) => omitted === plan.step).sort((a, b) => b.steps.length - a.steps.length)[0]
-  const observations = checkedRuns.flatMap(run => findAnomalies(reference, run, controlOf(run)).map(anomaly => ({ anomaly, run })))
-  const findings = groupByCause(
-    observations.filter(({ anomaly }) => !anomaly.isNote),
-    idGeneralizerFor(reference)
-  ).flatMap(group => findingOf(reference, group, checkedRuns) ?? [])
+  const observations = checkedRuns.flatMap(run =>
+    findAnomalies(reference, run, controlOf(run)).flatMap(anomaly => anomaly.leads.map(lead => ({ anomaly, lead, run })))
+  )
+  const bugs = observations.filter(({ anomaly }) => !anomaly.isNote)
+  const findings = groupBySymptom(bugs, idGeneralizerFor(reference)).flatMap(group => findingOf(reference, group, checkedRuns) ?? [])
   const noteObservations = observations.filter(({ anomaly }) => anomaly.isNote && !anomaly.isBeforeFault)
   const notes = [...new Set(noteObservations.map(({ anomaly }) => anomaly.symptoms[0].excuse))].map(why => {
     const group = noteObservations.filter(({ anomaly }) => anomaly.symptoms[0].excuse === why)
     const note = describeFinding(reference, group, group[0] as Observation, checkedRuns, true)
     // Prefix the id, because the same difference can be a finding under another fault, and output files are named after the id.
-    const keepsId = group[0]?.anomaly.symptoms[0].keepsId && !findings.some(({ id }) => id === note.id)
+    const keepsId = group[0]?.lead.keepsId && !findings.some(({ id }) => id === note.id)
     return { ...note, id: keepsId ? note.id : `note:${note.id}`, verdict: 'note' as const, why: why ?? '' }
   })
   const order = ({ verdict }: Finding): number => ['finding', 'unconfirmed', 'note'].indexOf(verdict)
@@ -108,37 +108,19 @@ export function mergeIntoFindings(reference: Reference, trials: readonly Confirm
 }
 
 /**
- * Groups anomalies by cause. Two anomalies have the same cause if they share a leading symptom. An anomaly whose
- * leading symptoms are only consequences also joins another anomaly that has all of those symptoms.
+ * Returns one group for each leading symptom, so every anomaly of a group has the symptom that its finding shows.
+ * Symptoms that only ever occur together get one group, that of the first, because its anomalies show them all.
  */
-function groupByCause(observations: readonly Observation[], generalizeId: IdGeneralizer): Observation[][] {
-  const rankOf = ({ anomaly }: Observation): number => symptomRanks.indexOf(anomaly.symptoms[0].rank)
-  const groups: { readonly leads: Set<string>; readonly members: Observation[] }[] = []
-  for (const observation of observations.toSorted((a, b) => rankOf(a) - rankOf(b))) {
-    const leads = leadingSymptomIds(observation.anomaly).map(generalizeId)
-    const hasAll = ({ anomaly }: Observation): boolean =>
-      leads.every(id => anomaly.symptoms.some(symptom => generalizeId(symptom.id) === id))
-    const sharing = groups.filter(group => leads.some(id => group.leads.has(id)))
-    const isConsequence = sharing.length === 0 && rankOf(observation) >= symptomRanks.indexOf('effect')
-    const mayExplain = (other: Observation): boolean => rankOf(other) > symptomRanks.indexOf('finalizer') && hasAll(other)
-    const [target, ...others] = isConsequence ? groups.filter(({ members }) => members.some(mayExplain)).slice(0, 1) : sharing
-    if (target === undefined) groups.push({ leads: new Set(leads), members: [observation] })
-    else {
-      for (const id of [...leads, ...others.flatMap(other => [...other.leads])]) target.leads.add(id)
-      target.members.push(...others.flatMap(({ members }) => members), observation)
-      for (const other of others) groups.splice(groups.indexOf(other), 1)
-    }
+function groupBySymptom(observations: readonly Observation[], generalizeId: IdGeneralizer): Observation[][] {
+  const byId = new Map<string, Observation[]>()
+  for (const observation of observations.toSorted((a, b) => rankOf(a.lead) - rankOf(b.lead))) {
+    const id = generalizeId(observation.lead.id)
+    // An anomaly counts once, even if several siblings have the symptom.
+    if (byId.get(id)?.at(-1)?.anomaly !== observation.anomaly) addToMultimap(byId, id, observation)
   }
-  return groups.map(({ members }) => members)
-}
-
-/**
- * Returns the ids of the violated invariants and of the highest-ranked other symptoms. A violated invariant alone does
- * not identify the cause.
- */
-function leadingSymptomIds({ symptoms }: Anomaly): string[] {
-  const rank = symptoms.find(symptom => symptom.rank !== 'promise')?.rank
-  return symptoms.filter(symptom => symptom.rank === 'promise' || symptom.rank === rank).map(({ id }) => id)
+  const isSame = (a: Observation[], b: Observation[]): boolean =>
+    a.length === b.length && a.every(({ anomaly }) => b.some(other => other.anomaly === anomaly))
+  return [...byId.values()].filter((group, _, all) => all.find(other => isSame(group, other)) === group)
 }
 
 /** Returns undefined if the operator was only slow. */
@@ -191,12 +173,13 @@ function countWithoutFault(step: string, group: readonly Observation[], checkedR
 function describeFinding(
   reference: Reference,
   group: readonly Observation[],
-  { anomaly, run }: Observation,
+  { anomaly, lead, run }: Observation,
   checkedRuns: readonly RecordedRun[],
   isCausedByFault: boolean
 ): Omit<Finding, 'verdict'> {
   const plan = isCausedByFault ? run.plan : undefined
-  const harm = anomaly.symptoms.slice(0, linesMax).reduce<string | undefined>((found, symptom) => found ?? symptom.harm?.(), undefined)
+  const symptoms = [lead, ...anomaly.symptoms]
+  const harm = symptoms.slice(0, linesMax + 1).reduce<string | undefined>((found, symptom) => found ?? symptom.harm?.(), undefined)
   const step = run.steps.find(({ name }) => name === anomaly.step)
   const isRestartOfPlan = run.plan?.kind === 'restart' || (run.plan?.kind === 'upgrade' && run.plan.step === anomaly.step)
   const restart = !isRestartOfPlan && !anomaly.isNote && step?.restart
@@ -204,13 +187,13 @@ function describeFinding(
     group.flatMap(member => (member.anomaly.isBeforeFault || member.run.plan === undefined ? [] : [member.run.plan.id]))
   )
   return {
-    id: anomaly.key,
-    ids: [...new Set([anomaly.key, ...group.map(member => member.anomaly.key)])],
-    formerIds: [...new Set(group.flatMap(member => member.anomaly.symptoms[0].formerIds ?? []))],
-    oracle: anomaly.oracle,
-    title: anomaly.title,
+    id: lead.id,
+    ids: [...new Set([lead.id, ...group.map(member => member.lead.id)])],
+    formerIds: [...new Set(group.flatMap(member => member.lead.formerIds ?? []))],
+    oracle: lead.oracle,
+    title: lead.title,
     step: anomaly.step,
-    lines: shorten([...new Set(anomaly.symptoms.map(({ line }) => line))]),
+    lines: [...shorten([...new Set(symptoms.map(({ line }) => line))]), ...shorten(linesOfOtherRuns(group, symptoms))],
     ...(harm !== undefined && { harm }),
     ...(restart &&
       anomaly.symptoms.some(({ mayHeal }) => mayHeal) &&
@@ -218,8 +201,18 @@ function describeFinding(
     ...(plan !== undefined && { plan }),
     withFault: countWithFault(run.plan, group, checkedRuns),
     withoutFault: countWithoutFault(anomaly.step, group, checkedRuns),
-    mayNeedApplication: anomaly.symptoms[0].mayNeedApplication === true,
+    mayNeedApplication: lead.mayNeedApplication === true,
     otherPlans: [...plans].filter(id => id !== plan?.id),
     run
   }
+}
+
+/** Returns what only the other runs show: the symptom in another object, and other consequences. */
+function linesOfOtherRuns(group: readonly Observation[], shown: readonly Symptom[]): string[] {
+  const titles = new Set(shown.map(({ title }) => title))
+  return group.flatMap(({ anomaly, lead, run }) =>
+    [lead, ...anomaly.symptoms.slice(anomaly.leads.length)]
+      .filter(({ title }) => !titles.has(title) && titles.add(title))
+      .map(({ line }) => `${line} (in ${run.plan?.id ?? 'another run'})`)
+  )
 }

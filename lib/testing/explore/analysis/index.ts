@@ -1,6 +1,7 @@
 // The pure logic of `kabuki explore`: plans, the reference, oracles, findings and reports.
 
-export { type Anomaly, findAnomalies, findExcusedDifferences, lastStepMatchesReference } from './anomalies.js'
+export { acceptingIdsOf, plansOf } from './accepted-findings.js'
+export { findAnomalies, findExcusedDifferences, lastStepMatchesReference } from './anomalies.js'
 export { describeBrokenMocks } from './broken-mocks.js'
 export { cacheableRuns, controlRunsNeeded, isReferenceCurrent } from './cached-reference-validity.js'
 export { cannotSeeSteps } from './changes-visible-to-operator.js'
@@ -39,7 +40,7 @@ export { clockTimeoutNotices, findWaitEndMs, realTimeNotices, recoveryTimeoutFor
 export { findReferenceDefects } from './reference-defects.js'
 export { outlineOf } from './reference-run-outline.js'
 export type { ExplorationResult, PlanResult } from './report.js'
-export { acceptingIdsOf, buildErrorReport, buildExploreReport, isLoggedError, type Report, type ReportedError } from './report.js'
+export { buildErrorReport, buildExploreReport, isLoggedError, type Report, type ReportedError } from './report.js'
 export { formatReportText } from './report-text.js'
 export { isBackgroundRequest, qualifiedResourceOf, stepsUser } from './request-classification.js'
 export { continuationCost, endsLike, findReusableEnd, mergeSteps } from './reusable-runs.js'

@@ -60,6 +60,8 @@ export type OracleName =
 /** The symptom categories, ordered from the most likely root cause to the most likely consequence. */
 export const symptomRanks = ['promise', 'process', 'deaf', 'finalizer', 'object', 'rest', 'field', 'effect', 'dependent', 'status'] as const
 
+export const rankOf = ({ rank }: Symptom): number => symptomRanks.indexOf(rank)
+
 export interface Symptom {
   readonly oracle: OracleName
   /** Identifies what is wrong, independently of the plan, the step and any values. */

@@ -3,8 +3,9 @@
 // If fault plans were to be run, the result is `passed` only if a fault fired, no anomaly or plan is undecided, and
 // enough plans ran before the time limit.
 
-import { formatCount, formatDuration } from '../../../runtime/std/index.js'
+import { firstNames, formatCount, formatDuration } from '../../../runtime/std/index.js'
 import { type Finding as CommonFinding, type Judgement, verdictOf } from '../../../tools/findings/index.js'
+import { findCovered, plansOf } from './accepted-findings.js'
 import type { Coverage } from './coverage/coverage-summary.js'
 import type { Reference } from './fault-free-reference.js'
 import type { Plan } from './fault-plan.js'
@@ -130,6 +131,8 @@ export interface PlanResult extends Pick<ReportedPlan, 'outcome' | 'why'> {
 export interface ReportOptions {
   /** The ids of the findings that the user has accepted. */
   readonly accepted: readonly string[]
+  /** The text of the `--accept` file, with its comments. */
+  readonly acceptText?: string
   /** What the user requested: all plans, some plans, only the fault-free runs, or only a list of the plans. */
   readonly selection: 'all' | 'some' | 'none' | 'list'
   readonly patienceMs?: number | undefined
@@ -146,6 +149,7 @@ export interface ReportOptions {
  * likely to find a bug run first.
  */
 const sufficientPlanCount = 50
+const idsMax = 20
 
 export const hasFired = ({ outcome }: Pick<ReportedPlan, 'outcome'>): boolean => outcome !== 'not-fired' && outcome !== 'not-played'
 
@@ -158,14 +162,10 @@ export const buildErrorReport = (error: ReportedError, tookMs: number): Report =
 export function buildExploreReport(exploration: ExplorationResult, options: ReportOptions): Report {
   const { accepted, selection, artifactsOf } = options
   const { reference, facts, rights, firstOmitted, excused = [] } = exploration
-  const categoryOf = (finding: Finding): string =>
-    acceptingIdsOf(finding).some(id => accepted.includes(id)) ? 'accepted' : finding.verdict
-  const broadIdNotices = accepted.flatMap(id => {
-    const covered = exploration.findings.filter(finding => acceptingIdsOf(finding).includes(id)).length
-    return covered > 1
-      ? `The accepted id ${id} covers ${covered} findings. Replace it with their own ids, or it will hide new ones too.`
-      : []
-  })
+  const planIds = exploration.plans.map(({ plan }) => plan.id)
+  const covered = new Map(accepted.map(id => [id, findCovered(id, exploration.findings, planIds, options.acceptText ?? '')]))
+  const categoryOf = (finding: Finding): string => ([...covered.values()].flat().includes(finding) ? 'accepted' : finding.verdict)
+  const broadIdNotices = [...covered].flatMap(([id, findings]) => describeBroadId(id, findings, accepted))
   const findingsIn = (category: string): ReportedFinding[] =>
     exploration.findings
       .filter(finding => categoryOf(finding) === category)
@@ -210,8 +210,13 @@ export function buildExploreReport(exploration: ExplorationResult, options: Repo
 
 export const isLoggedError = ({ oracle }: Pick<ReportedFinding, 'oracle'>): boolean => oracle === 'reference'
 
-export const acceptingIdsOf = ({ verdict, isBlocked, ids, formerIds = [] }: Finding): readonly string[] =>
-  verdict === 'note' && !isBlocked ? [] : [...ids, ...formerIds]
+/** Says so if an id accepts more than the one symptom in the one object that it names. */
+function describeBroadId(id: string, covered: readonly Finding[], accepted: readonly string[]): string[] {
+  const others = covered.flatMap(({ ids }) => ids).filter(other => !accepted.includes(other))
+  if (others.length === 0) return []
+  const count = formatCount(covered.length, 'finding')
+  return [`The accepted id ${id} covers ${count}, with ${firstNames(others, idsMax)}. Check these ids, and add them to the file.`]
+}
 
 function notTriedOf({ plans, rejectedFields, rights }: ExplorationResult, options: ReportOptions): string[] {
   const { selection, patienceMs = usualTimerMsMax, hasRealContainers } = options
@@ -246,9 +251,7 @@ function noVerdictReasons(
 ): string[] {
   if (ended === 'listed') return []
   // These plans are already reported through their anomalies, so they do not also count as undecided.
-  const plansWithAnomaly = new Set(
-    [...unconfirmed, ...accepted].flatMap(({ plan, change, otherPlans }) => [(plan ?? change)?.id, ...otherPlans])
-  )
+  const plansWithAnomaly = new Set([...unconfirmed, ...accepted].flatMap(plansOf))
   const undecided = all.filter(({ id, outcome }) => outcome === 'undecided' && !plansWithAnomaly.has(id)).length
   // Update plans do not count toward the required number, because they test neither faults nor fields.
   const plans = all.filter(({ id }) => !id.startsWith('update:'))

@@ -1,9 +1,8 @@
-// Confirms anomalies, which are suspected bugs. For each cause, one plan is repeated with the full timeout, and once
-// more without its fault as a control. Other plans with the same cause wait for that result, and are repeated only if
+// Confirms anomalies, which are suspected bugs. For each symptom, one plan is repeated with the full timeout, and once
+// more without its fault as a control. Other plans with the same symptom wait for that result, and are repeated only if
 // the anomaly did not recur.
 
 import {
-  type Anomaly,
   type ConfirmationRuns,
   type Finding,
   findAnomalies,
@@ -131,7 +130,7 @@ export class AnomalyConfirmer {
         if (first.fired === undefined) this.addControl(replay)
         else trial.replays.push(replay)
         const keys = this.#keysOf(trial, replay)
-        for (const key of keys) this.#confirmed.add(key)
+        for (const key of this.#keysOf(trial, first)) if (keys.includes(key)) this.#confirmed.add(key)
         const silenceMs = Math.max(...replay.steps.map(step => step.silenceMs))
         if (keys.length === 0 && silenceMs > first.patienceMs) return this.#runner.recordRecovery(first, silenceMs)
       }
@@ -163,7 +162,9 @@ export class AnomalyConfirmer {
    */
   #keysOf({ omitted }: OpenTrial, run: RecordedRun): string[] {
     const generalize = idGeneralizerFor(this.#learned.reference)
-    return findAnomalies(this.#reference, run, omitted).flatMap(({ isNote, key }: Anomaly) => (isNote ? [] : [generalize(key)]))
+    return findAnomalies(this.#reference, run, omitted).flatMap(({ isNote, leads }) =>
+      isNote ? [] : leads.map(({ id }) => generalize(id))
+    )
   }
 }
 

@@ -18,6 +18,7 @@ import {
   type Plan,
   type PlanKind,
   type PlanResult,
+  plansOf,
   type RecordedRun,
   recoveryTimeoutFor,
   usualTimerMsMax
@@ -143,12 +144,8 @@ export class Search implements TrialRunner {
 
   /** A plan still counts as passed if its anomaly did not recur, or is one that the operator cannot fix. */
   planResults(findings: readonly Finding[]): PlanResult[] {
-    const idsOf = (isWanted: (finding: Finding) => unknown): Set<string | undefined> =>
-      new Set(findings.filter(isWanted).flatMap(({ plan, change, otherPlans }) => [(plan ?? change)?.id, ...otherPlans]))
-    const [found, unconfirmed] = [
-      idsOf(({ verdict, isBlocked }) => verdict === 'finding' || isBlocked),
-      idsOf(({ verdict }) => verdict === 'unconfirmed')
-    ]
+    const found = new Set(findings.filter(({ verdict, isBlocked }) => verdict === 'finding' || isBlocked).flatMap(plansOf))
+    const unconfirmed = new Set(findings.filter(({ verdict }) => verdict === 'unconfirmed').flatMap(plansOf))
     return [...this.#results.values()].map(result => {
       if (found.has(result.plan.id)) return { ...result, outcome: 'alarm' }
       return unconfirmed.has(result.plan.id) ? { ...result, outcome: 'undecided', why: 'there was no time to confirm its alarm' } : result

@@ -1,7 +1,7 @@
 // Detects a state that differs from the reference: a missing or leftover object, a wrong field or a stuck finalizer.
 
 import type { ApiObject } from '../../../../kubernetes/object/index.js'
-import { isExtra, isMissing } from '../differences-from-reference.js'
+import { directionOf, isExtra, isMissing } from '../differences-from-reference.js'
 import type { NormalizedRun } from '../normalized-run.js'
 import { describeOffendingWrite } from '../offending-write.js'
 import { type Oracle, type StateDifference, type StepContext, type Symptom, symptomId } from '../oracle.js'
@@ -87,14 +87,8 @@ function describeFieldDifference(context: StepContext, difference: StateDifferen
     // Use the same id as for a completed deletion, because it is the same bug.
     return { oracle: 'state', id: symptomId('deleted', key), rank: deletion === undefined ? rank : 'object', title, line: title }
   }
-  const title = fieldTitle(difference)
-  return {
-    oracle: 'state',
-    id,
-    rank,
-    title,
-    line: formatDifference(difference, context.normalized, context.expected.samples[0].normalized)
-  }
+  const line = formatDifference(difference, context.normalized, context.expected.samples[0].normalized)
+  return { oracle: 'state', id: `${id}:${directionOf(difference)}`, formerIds: [id], rank, title: fieldTitle(difference), line }
 }
 
 const fieldTitle = ({ key, path, expected, actual }: StateDifference): string =>

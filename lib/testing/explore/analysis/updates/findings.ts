@@ -4,7 +4,7 @@ import { addToMultimap } from '../../../../runtime/std/index.js'
 import { type Finding, linesMax, shorten } from '../findings.js'
 import type { StateDifference } from '../oracle.js'
 import { workloadKindPattern } from '../oracles/benign-differences.js'
-import { findCauses, isNeverUpdated } from './update-causes.js'
+import { findCauses, isLeftOver, isNeverUpdated } from './update-causes.js'
 import type { UpdateSymptom } from './update-versus-fresh-diff.js'
 import { isBugSymptom, type UpdateVerdict } from './update-versus-fresh-verdict.js'
 
@@ -45,7 +45,7 @@ export function mergeUpdateFindings(observations: readonly UpdateObservation[], 
     const updates = [...new Set(sightings.map(item => observations.indexOf(item.observation)))]
     const { key, path } = symptom.difference ?? {}
     const scope = observation.isOneField ? '' : (path ?? key)
-    addToMultimap(groups, key === undefined ? cause : `${updates} ${scope}`, sightings)
+    addToMultimap(groups, key === undefined ? cause : `${updates} ${scope} ${isLeftOver(symptom)}`, sightings)
   }
   return [
     ...[...groups.values()].map(group => findingOf(group.flat(), updatedKeys)),
@@ -61,7 +61,8 @@ function groupNotes(observations: readonly UpdateObservation[]): Sighting[][] {
     const hasBug = observation.status !== 'note' && symptoms.some(isBugSymptom)
     for (const symptom of symptoms.filter(({ isBlocked }) => isBlocked || !hasBug)) {
       const { excuse, difference, cause } = symptom.isBlocked ? symptom : (symptoms[0] as UpdateSymptom)
-      addToMultimap(notes, excuse === undefined ? cause : `${difference?.key} ${excuse.replace(/:.*/s, '')}`, { observation, symptom })
+      const scope = `${difference?.key} ${symptom.isBlocked && isLeftOver(symptom)}`
+      addToMultimap(notes, excuse === undefined ? cause : `${scope} ${excuse.replace(/:.*/s, '')}`, { observation, symptom })
     }
   }
   return [...notes.values()]
@@ -73,11 +74,9 @@ function findingOf(sightings: readonly Sighting[], updatedKeys: ReadonlySet<stri
   const distinct = (select: (sighting: Sighting) => string | readonly string[]): string[] => [...new Set(sightings.flatMap(select))]
   const own = sightings.filter(item => item.observation === observation)
   const lines = [...new Set(own.map(({ symptom }) => symptom.line))]
-  // Each further field gets one line, so that merging hides nothing that needs a fix.
-  const fields = new Set(own.slice(0, linesMax - 1).map(({ symptom }) => symptom.fieldCause))
-  const otherLines = distinct(({ symptom: { fieldCause, line } }) =>
-    fieldCause && !fields.has(fieldCause) && fields.add(fieldCause) ? line : []
-  )
+  // Each further id gets one line, so that merging hides nothing that needs a fix.
+  const shown = new Set(own.slice(0, linesMax - 1).map(({ symptom }) => symptom.id))
+  const otherLines = distinct(({ symptom: { id, line } }) => (!shown.has(id) && shown.add(id) ? line : []))
   const times = status === 'finding' ? 2 : 1
   return {
     ...{ id: lead.id, ids: distinct(({ symptom }) => symptom.id), formerIds: distinct(({ symptom }) => symptom.formerIds ?? []) },

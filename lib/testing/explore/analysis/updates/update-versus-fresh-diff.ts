@@ -3,7 +3,7 @@
 // The two may differ in their history, such as the time of the last restart. They must not differ in what the spec asks for.
 
 import { controllerOf } from '../../../../kubernetes/object/index.js'
-import { isExtra } from '../differences-from-reference.js'
+import { directionOf, isExtra } from '../differences-from-reference.js'
 import { describeFailedCalls } from '../failed-calls.js'
 import type { Reference } from '../fault-free-reference.js'
 import { describeFailingRequest } from '../offending-write.js'
@@ -28,7 +28,7 @@ import {
 export interface UpdateSymptom extends Omit<Symptom, 'rank' | 'mayHeal' | 'harm'> {
   /** Identifies the underlying bug. Symptoms with the same cause are merged into one finding. */
   readonly cause: string
-  /** The cause that the same difference has in an update between two specs that work. */
+  /** Identifies the field that code sets as a whole, whichever way it is wrong. */
   readonly fieldCause?: string | undefined
   readonly harm?: string | undefined
   readonly isImmutable?: boolean
@@ -125,6 +125,7 @@ function symptomOf(comparison: UpdateComparison, difference: StateDifference): D
   const isIgnored = isUnobserved || isStale(comparison, difference)
   const isLeftBehind = path === undefined ? isExtra(difference) : expected === undefined
   const category = isRecovery ? 'unrecovered' : isLeftBehind ? 'left-behind' : isIgnored ? 'not-applied' : 'misapplied'
+  const direction = directionOf(difference)
   const subject = path === undefined ? key : `${key} ${path}`
   const titles = {
     unrecovered: `Going back to a spec that worked does not repair ${key}`,
@@ -139,10 +140,15 @@ function symptomOf(comparison: UpdateComparison, difference: StateDifference): D
     : isImmutable && 'Kubernetes cannot change this field. No validation rejects the update, and no status or Event says so.'
   const fieldCause = path && symptomId('field', key, wholeFieldPattern.exec(path)?.[0] ?? path)
   const cause = (!isRecovery && fieldCause) || symptomId(category, key)
+  const id = path === undefined ? symptomId(category, key) : symptomId(category, key, path)
+  // The other categories already say whether something is missing or left over.
+  const isImplied = direction === 'wrong' || (!isRecovery && (isLeftBehind || actual === undefined))
+  const suffix = path === undefined || isImplied ? '' : `:${direction}`
   return {
     oracle: isRecovery ? 'recovery' : 'update',
-    id: path === undefined ? symptomId(category, key) : symptomId(category, key, path),
-    cause: isRolloutStuck ? 'stuck rollout' : cause,
+    id: `${id}${suffix}`,
+    formerIds: suffix === '' ? [] : [id],
+    cause: isRolloutStuck ? 'stuck rollout' : `${category}${suffix} ${cause}`,
     fieldCause,
     title: titles[category],
     line:
