@@ -188,6 +188,30 @@ t.test('a pass says what was not tried, and how many differences were excused', 
   )
 })
 
+t.test('the text and JUnit say what was not tested, whatever the verdict is', async t => {
+  const limits = { excused: ['Widget default/web .status.retries'], notices: ['The webhooks were left out.'] }
+  const rows = [
+    ['passed', {}, []],
+    ['failed', { findings: [finding()], doubts: ['the mock crashes'] }, ['the mock crashes']],
+    ['error', { ended: 'interrupted' }, []]
+  ] as const
+  for (const [result, explored, more] of rows)
+    for (const format of [formatReportText, formatJunitReport]) {
+      const text = format(report({ ...limits, ...explored }))
+      const expected = ['Not tried: each field', '.status.retries', 'The webhooks were left out.', ...more]
+      t.strictSame(
+        expected.filter(part => !text.includes(part)),
+        [],
+        `${result}: ${format.name}`
+      )
+    }
+})
+
+t.test('an accepted finding lists the other differences that it covers', async t => {
+  const findings = [finding({ lines: ['x is missing', 'z is missing'] })]
+  t.match(formatReportText(report({ findings }, { accepted: ['missing:x'] })), 'Accepted findings\n  missing:x; z is missing\n')
+})
+
 t.test('a pass names the limits of simulated pods and of its waits', async t => {
   t.match(report().notTried.join(), /Secrets and ConfigMaps .*35s of idle time/)
   const { notTried } = report({}, { hasRealContainers: true, patienceMs: 20_000 })

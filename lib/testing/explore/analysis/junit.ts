@@ -7,15 +7,17 @@ import { findingLines, formatReportText } from './report-text.js'
 export function formatJunitReport(report: Report): string {
   const { findings, unconfirmed, accepted, notes, plans, result, error, doubts } = report
   const attributes = { classname: 'explore', name: 'it comes to a verdict' }
-  const problem: TestCase = { attributes, result: 'error', message: error?.message ?? doubts.join('; '), text: formatReportText(report) }
-  return formatJunitXml('kabuki explore', report.tookMs, [
+  const text = formatReportText(report)
+  const problem: TestCase = { attributes, result: 'error', message: error?.message ?? doubts.join('; '), text }
+  const cases = [
     ...findings.map(finding => findingCase(finding, 'failure', 'FINDING')),
     ...unconfirmed.map(finding => findingCase(finding, 'error', 'UNCONFIRMED')),
     ...accepted.map(finding => findingCase(finding, 'skipped', 'Accepted')),
     ...notes.map(finding => findingCase(finding, 'skipped', 'Note')),
     ...plans.map(planCase),
     ...(result === 'error' ? [problem] : [])
-  ])
+  ]
+  return formatJunitXml('kabuki explore', report.tookMs, cases, text)
 }
 
 const findingCase = (finding: ReportedFinding, result: TestCase['result'], heading: string): TestCase => ({

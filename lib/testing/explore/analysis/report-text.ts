@@ -24,7 +24,7 @@ export function formatReportText(report: Report, { listsUnused = false } = {}): 
     ...unconfirmed.map(finding => findingLines('UNCONFIRMED', finding)),
     findings.some(({ trace }) => trace !== undefined) ? ['`kabuki playground FILE` shows a trace in your browser.'] : [],
     ...notes.filter(note => !isLoggedError(note)).map(note => noteLines('Note', note)),
-    list('Accepted findings', idsIn(accepted)),
+    list('Accepted findings', accepted.map(describeAccepted)),
     list('Accepted, but no longer found', notFound),
     referenceLines(report),
     ended === 'listed' ? ['Plans, in the order they run', ...plans.map(({ id }) => `  ${id}`)] : [],
@@ -32,6 +32,7 @@ export function formatReportText(report: Report, { listsUnused = false } = {}): 
     coverageLines(report),
     list('Plans whose fault did not fire', withOutcome(plans, 'not-fired')),
     list('Undecided plans', withOutcome(plans, 'undecided')),
+    limitLines(report),
     summaryLines(report)
   ]
   return toPrintable(sections.flatMap(lines => (lines.length === 0 ? [] : lines.join('\n'))).join('\n\n'))
@@ -43,7 +44,8 @@ function list(heading: string, items: readonly string[], max = listedMax): strin
   return [heading, ...items.slice(0, max).flatMap(item => hangingIndent('  ', item, 4)), ...more]
 }
 
-const idsIn = (items: readonly { readonly id: string }[]): string[] => items.map(({ id }) => id)
+/** An id names one difference, so the others that it covers are shown. */
+const describeAccepted = ({ id, differences: [, ...others] }: ReportedFinding): string => [id, ...others].join('; ')
 const withOutcome = (plans: readonly ReportedPlan[], requested: ReportedPlan['outcome']): string[] =>
   plans.filter(({ outcome }) => outcome === requested).map(({ id, why }) => (why === undefined ? id : `${id}: ${why}`))
 
@@ -153,7 +155,6 @@ function summaryLines(report: Report): string[] {
   const countLines = ended === 'listed' || plans.length === 0 ? [] : [`${formatCount(plans.length, 'plan')}: ${counts.join(', ')}.`]
   return [
     ...notices,
-    ...limitsOfPass(report),
     [...countLines, ...earlyEndLines].join(' '),
     formatPlansNotRun(report),
     fieldsText(report),
@@ -163,11 +164,13 @@ function summaryLines(report: Report): string[] {
     .flatMap(text => hangingIndent('', text))
 }
 
-function limitsOfPass({ result, ended, excused = [], notTried = [] }: Report): string[] {
-  if (result !== 'passed' || ended === 'listed') return []
+/** A run with findings has limits too, and they remain when the findings are fixed. */
+function limitLines({ result, ended, doubts, excused = [], notTried = [] }: Report): string[] {
+  if (ended === 'listed') return []
   return [
-    `Not tried: ${notTried.join(', ')}.`,
-    `Ignored as harmless: ${formatCount(excused.length, 'difference')}${excused.length > 0 ? ' (see -o json)' : ''}.`
+    ...hangingIndent('', `Not tried: ${notTried.join(', ')}.`),
+    ...list(`Ignored as harmless: ${formatCount(excused.length, 'difference')}, judged in part by their names`, excused),
+    ...list('Even without the findings, this run would have no verdict', result === 'failed' ? doubts : [])
   ]
 }
 

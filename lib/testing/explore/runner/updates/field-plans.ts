@@ -56,7 +56,7 @@ export async function buildFieldPlans(pool: ClusterPool, options: SearchOptions,
   const screen: WorkloadStep = {
     name: 'dry runs',
     async run({ client }) {
-      screening = screenCandidates(client, options)
+      screening = screenCandidates(client, options, pool.notice)
       await screening.catch(error => (error instanceof ExploreError ? undefined : Promise.reject(error)))
     }
   }
@@ -66,8 +66,10 @@ export async function buildFieldPlans(pool: ClusterPool, options: SearchOptions,
   throw new ExploreError('step-refused', message, '--fields starts from that version. Pass only the first step.', redactedLogOf(run))
 }
 
-async function screenCandidates(client: Client, { steps, forMs, plans: patterns = [] }: SearchOptions): Promise<FieldPlans> {
+async function screenCandidates(client: Client, options: SearchOptions, notice: ClusterPool['notice']): Promise<FieldPlans> {
+  const { steps, forMs, plans: patterns = [] } = options
   const all = candidatesOf(await findSamples(client, steps))
+  if (all.length === editsMax) notice(`Only the first ${editsMax} edits of fields are tried. Write steps for the deeper fields.`)
   const chosen = all.filter(({ id }) => patterns.some(pattern => matchesGlob(pattern, id)))
   const candidates = chosen.length > 0 ? chosen : all.filter(({ edit }) => edit.members === undefined || forMs !== undefined)
   const accepted = new Map<Candidate, readonly unknown[]>()
