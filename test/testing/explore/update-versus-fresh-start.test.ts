@@ -307,11 +307,10 @@ t.test('an update is split into one update for each changed field', async t => {
   )
 })
 
-t.test('an object left behind by an update is not reported if the new value was guessed or pauses the operator', async t => {
+t.test('an object left behind by an update is not reported if the new value was guessed', async t => {
   const scenario = { a: data('1') }
   t.strictSame(summary(scenario), ['left-behind:configmap:default/web'])
   t.strictSame(summary(scenario, { isGuess: true }), [])
-  t.strictSame(summary(scenario, { isPausing: true }), [])
 })
 
 t.test('a crash is detected in both the fresh run and the updated run', async t => {

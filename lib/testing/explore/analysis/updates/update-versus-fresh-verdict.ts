@@ -20,8 +20,6 @@ export interface UpdateSteps {
   /** The last step of the fresh run. */
   readonly fresh: string
   readonly isGuess?: boolean
-  /** True if the new spec may pause the operator. The updated run may then keep objects that a fresh start never creates. */
-  readonly isPausing?: boolean
 }
 
 export interface UpdateRuns {
@@ -137,8 +135,8 @@ export function previewUpdate(reference: Reference, steps: UpdateSteps, run: Rec
 }
 
 /** Whether a fresh start with the new spec failed or stopped early, so that an update cannot be compared with it. */
-const isUnusable = ({ isGuess, isPausing }: UpdateSteps, fresh: StepSample, old: StepSample): boolean =>
-  isSpecBroken(fresh, old) || mayHaveGivenUp(fresh, old, isGuess === true || isPausing === true)
+const isUnusable = ({ isGuess }: UpdateSteps, fresh: StepSample, old: StepSample): boolean =>
+  isSpecBroken(fresh, old) || mayHaveGivenUp(fresh, old, isGuess === true)
 
 /** Returns the manifests of the user's custom objects, with the specs that were stored at the verdict's step. */
 export function storedObjectsOf(reference: Reference, { run, step }: UpdateVerdict, manifests: readonly ApiObject[]): ApiObject[] {

@@ -48,7 +48,6 @@ const probeIdleMs = 500
 const dryRunsAtOnce = 4
 const membersListedMax = 3
 const valueLengthMax = 100
-const pauseFieldPattern = /paus|suspend|hibernat|managed|reconcil/i
 
 export async function buildFieldPlans(pool: ClusterPool, options: SearchOptions, signal: AbortSignal): Promise<FieldPlans> {
   const steps = freshSteps(options.steps)
@@ -167,13 +166,13 @@ function planOf(steps: readonly WorkloadStep[], { id, field, sampleObject, edit 
   const base = edit.switchPath ? applyFieldEdit(object, schema, edit.switchPath, true) : object
   const withValue = (value: unknown): ApiObject => applyFieldEdit(base, schema, edit.path, value)
   const versions = () => [edit.isBetweenValues ? withValue(values[0]) : object, withValue(values.at(-1))] as const
-  const flags = { isGuess: edit.isGuess === true, isPausing: pauseFieldPattern.test(String(edit.path.at(-1))) }
-  const routesFor = (pair: ReturnType<typeof versions>) => routesBetween(steps, pair, flags)
+  const isGuess = edit.isGuess === true
+  const routesFor = (pair: ReturnType<typeof versions>) => routesBetween(steps, pair, { isGuess })
   const isCombined = edit.members !== undefined
   return {
     ...{ id, field, isCombined, isNeutral: isCombined || edit.how === 'empty' || edit.how === 'remove', step: steps.at(-1)?.name ?? '' },
     text: describeEdit(object, edit, values),
-    mayNotWork: flags.isGuess || isCombined || edit.how === 'break',
+    mayNotWork: isGuess || isCombined || edit.how === 'break',
     mustHaveEffect: edit.isKubernetesSetting === true,
     startsFromSample: !edit.isBetweenValues,
     routes: () => routesFor(versions()),
