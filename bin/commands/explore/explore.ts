@@ -3,6 +3,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { cacheFolder } from '../../../lib/runtime/platform/index.js'
+import { definedFieldsOf } from '../../../lib/runtime/std/index.js'
 import { tuneForSustainedLoad } from '../../../lib/runtime/threads/index.js'
 import {
   buildErrorReport,
@@ -131,17 +132,9 @@ async function optionsOf(operands: readonly string[], flags: ExploreFlags): Prom
     command,
     env: { ...module.env, ...env },
     ignore: [module.ignore ?? [], ignore].flat(),
-    cluster: {
-      ...module.cluster,
-      ...(nodes !== undefined && { nodes }),
-      ...(runtime !== undefined && { runtime }),
-      ...(kubernetesVersion !== undefined && { kubernetesVersion })
-    },
+    cluster: { ...module.cluster, ...definedFieldsOf({ nodes, runtime, kubernetesVersion }) },
     ...(cache && { cache: join(cacheFolder(), 'explore') }),
     ...(!isolate && { isolate }),
-    ...(forMs !== undefined && { forMs }),
-    ...(patienceMs !== undefined && { patienceMs }),
-    ...(restMs !== undefined && { restMs }),
-    ...(plans !== undefined && { plans })
+    ...definedFieldsOf({ forMs, patienceMs, restMs, plans })
   }
 }

@@ -40,8 +40,7 @@ export class ExploreProgress {
         this.#limitAtMs = performance.now() + event.limitMs
         break
       case 'found':
-        if (event.finding.verdict === 'finding' && !this.#findingIds.has(event.finding.id))
-          this.#printNotice(`found: ${event.finding.title}`)
+        if (!this.#findingIds.has(event.finding.id)) this.#printNotice(`found: ${event.finding.title}`)
         this.#findingIds.add(event.finding.id)
         break
       case 'notice':

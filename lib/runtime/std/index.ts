@@ -5,6 +5,7 @@ export { decodeBase64, decodeBase64Url, encodeBase64, encodeBase64Url, tryAtob }
 export { compareBytes, concatBytes, equalBytes, hexOf, toBinaryString } from './bytes.js'
 export { decodePackedValue, isPacked, packThresholdBytes, packValue, unpackedLength, unpackPrefix } from './compressed-value.js'
 export { crc32c } from './crc32c.js'
+export { definedFieldsOf } from './defined-fields.js'
 export { type DerValue, derTags, readDer } from './der.js'
 export { formatDuration, parseDuration } from './duration.js'
 export { escapeHtml, toPrintable, toPrintableLine } from './escape-control-characters.js'

@@ -48,13 +48,8 @@ export function buildFindingTrace({ run, title, lines, step, id }: Finding): str
     { what: 'clock', atUs: shown.toUs + 1, clusterMs: beganMs + shown.toUs / 1000, scale: 1 }
   ]
   const head = formatTraceLine({ what: 'trace', version: traceVersion, source: 'cluster', title: `kabuki explore: ${id}`, beganMs, shown })
-  return (
-    head +
-    records
-      .sort((a, b) => a.atUs - b.atUs)
-      .map(formatTraceLine)
-      .join('')
-  )
+  records.sort((a, b) => a.atUs - b.atUs)
+  return head + records.map(formatTraceLine).join('')
 }
 
 /**

@@ -1,7 +1,7 @@
 // Merges anomalies into findings, one for each symptom. A race in the operator causes anomalies in unrelated plans, so
 // a finding is attributed to a fault only if it reproduces with that fault and rarely or never without it.
 
-import { addToMultimap, firstLines } from '../../../runtime/std/index.js'
+import { addToMultimap, definedFieldsOf, firstLines } from '../../../runtime/std/index.js'
 import { type Anomaly, findAnomalies, phaseMatchesReference } from './anomalies.js'
 import type { Reference } from './fault-free-reference.js'
 import type { Plan } from './fault-plan.js'
@@ -34,6 +34,7 @@ export interface Finding {
   readonly lines: readonly string[]
   /** Describes the write that caused the problem, or the missing write that would have prevented it. */
   readonly harm?: string
+  /** For a note, the reason why it is not a finding. */
   readonly why?: string
   readonly isMendedByRestart?: boolean
   /** The plan whose fault causes the problem. It is unset if the problem is not attributed to a fault. */
@@ -53,7 +54,7 @@ export interface Finding {
   readonly run: RecordedRun
 }
 
-export interface ReproductionCount {
+interface ReproductionCount {
   readonly times: number
   readonly of: number
 }
@@ -194,11 +195,10 @@ function describeFinding(
     title: lead.title,
     step: anomaly.step,
     lines: [...shorten([...new Set(symptoms.map(({ line }) => line))]), ...shorten(linesOfOtherRuns(group, symptoms))],
-    ...(harm !== undefined && { harm }),
+    ...definedFieldsOf({ harm, plan }),
     ...(restart &&
       anomaly.symptoms.some(({ mayHeal }) => mayHeal) &&
       isStateAnomaly(anomaly) && { isMendedByRestart: phaseMatchesReference(reference, run, step, restart) }),
-    ...(plan !== undefined && { plan }),
     withFault: countWithFault(run.plan, group, checkedRuns),
     withoutFault: countWithoutFault(anomaly.step, group, checkedRuns),
     mayNeedApplication: lead.mayNeedApplication === true,

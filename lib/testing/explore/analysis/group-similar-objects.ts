@@ -4,6 +4,7 @@
 // only in what the user named: an object, a namespace or a list item. Objects that are not in the reference have no siblings.
 
 import { isMap } from '../../../kubernetes/object/index.js'
+import { memoizeByObject } from '../../../runtime/std/index.js'
 import { normalizeRun, type Reference } from './fault-free-reference.js'
 import type { NormalizedRun } from './normalized-run.js'
 import { symptomId } from './oracle.js'
@@ -11,14 +12,10 @@ import { symptomId } from './oracle.js'
 /** Maps a symptom id to a string that is the same for all siblings. */
 export type IdGeneralizer = (id: string) => string
 
-const generalizerCache = new WeakMap<Reference, IdGeneralizer>()
-
-export function idGeneralizerFor(reference: Reference): IdGeneralizer {
+export const idGeneralizerFor = memoizeByObject((reference: Reference): IdGeneralizer => {
   const [run] = reference.runs
-  const generalizer = generalizerCache.get(reference) ?? (run === undefined ? id => id : createGeneralizer(normalizeRun(reference, run)))
-  generalizerCache.set(reference, generalizer)
-  return generalizer
-}
+  return run === undefined ? id => id : createGeneralizer(normalizeRun(reference, run))
+})
 
 function createGeneralizer(normalized: NormalizedRun): IdGeneralizer {
   const maskOwnerName = createOwnerNameMasker(normalized)

@@ -2,7 +2,7 @@
 
 import type { HistoryEntry } from '../../../kubernetes/apiserver/index.js'
 import { type ApiObject, isCustomResource } from '../../../kubernetes/object/index.js'
-import { addToMultimap } from '../../../runtime/std/index.js'
+import { addToMultimap, memoizeByObject } from '../../../runtime/std/index.js'
 import { NameNormalizer, type NamePatterns, noNamePatterns } from './name-normalizer.js'
 import { changedFieldsOf, isDerived, type NormalizedState, normalizeState } from './normalized-state.js'
 import { phasesOf, type RecordedRun, type RecordedStep, type RunPhase, type StoreChange } from './recorded-run.js'
@@ -52,8 +52,6 @@ export class NormalizedRun {
   readonly #rules: NormalizationRules
   readonly #changing: readonly string[]
   readonly #requestsByRevision = new Map<number, HistoryEntry>()
-  readonly #commands = new Map<RunPhase, ReadonlyMap<string, CommandCounts>>()
-  readonly #states = new Map<RunPhase, NormalizedState>()
 
   constructor(run: RecordedRun, rules: NormalizationRules) {
     const phases = phasesOf(run)
@@ -72,12 +70,10 @@ export class NormalizedRun {
     for (const phase of phases) this.#trackLifetimes(phase, terminatingUids)
   }
 
-  state(phase: RunPhase): NormalizedState {
+  readonly state = memoizeByObject((phase: RunPhase): NormalizedState => {
     const isIgnored = this.#rules.ignore.length + this.#changing.length === 0 ? undefined : (text: string) => this.#isIgnored(text)
-    const state = this.#states.get(phase) ?? this.#withOneTick(normalizeState(phase.objects, this.names, isIgnored))
-    this.#states.set(phase, state)
-    return state
-  }
+    return this.#withOneTick(normalizeState(phase.objects, this.names, isIgnored))
+  })
 
   /** Returns the state at the end of the previous step, or undefined for the first step. */
   stateBefore(step: RecordedStep): NormalizedState | undefined {
@@ -128,9 +124,7 @@ export class NormalizedRun {
   }
 
   /** Counts the commands that the operator ran in pods during the phase. The keys look like `exec default/web-0: reload`. */
-  commands(phase: RunPhase): ReadonlyMap<string, CommandCounts> {
-    const cached = this.#commands.get(phase)
-    if (cached !== undefined) return cached
+  readonly commands = memoizeByObject((phase: RunPhase): ReadonlyMap<string, CommandCounts> => {
     const { names } = this
     const allUids = new Set(this.lifetimes.keys())
     const pods = new Map<string, string[]>()
@@ -139,15 +133,13 @@ export class NormalizedRun {
       const normalizedText = this.#rules.commands.find(pattern => matchWildcards(pattern, text) !== undefined) ?? text
       if (!this.#isIgnored(normalizedText)) addToMultimap(pods, normalizedText, name)
     }
-    const commands = new Map(
+    return new Map(
       [...pods].map(([text, podNames]) => [
         text,
         { pods: new Set(podNames).size, times: Math.ceil(podNames.length / new Set(podNames).size) }
       ])
     )
-    this.#commands.set(phase, commands)
-    return commands
-  }
+  })
 
   /** Formats a request as, for example, `update configmaps default/web`. */
   formatRequest({ verb, resource, subresource, namespace, name }: HistoryEntry): string {

@@ -3,13 +3,13 @@
 // If fault plans were to be run, the result is `passed` only if a fault fired, no anomaly or plan is undecided, and
 // enough plans ran before the time limit.
 
-import { firstNames, formatCount, formatDuration } from '../../../runtime/std/index.js'
+import { definedFieldsOf, firstNames, formatCount, formatDuration } from '../../../runtime/std/index.js'
 import { type Finding as CommonFinding, type Judgement, verdictOf } from '../../../tools/findings/index.js'
 import { findCovered, plansOf } from './accepted-findings.js'
 import type { Coverage } from './coverage/coverage-summary.js'
 import type { Reference } from './fault-free-reference.js'
 import type { Plan } from './fault-plan.js'
-import type { Finding, ReproductionCount } from './findings.js'
+import type { Finding } from './findings.js'
 import type { PermissionReport } from './rbac-usage.js'
 import { usualTimerMsMax } from './recovery-timeout.js'
 
@@ -66,23 +66,13 @@ export interface ReportedFields {
   readonly rejected: readonly string[]
 }
 
-export interface ReportedFinding extends CommonFinding {
+type CopiedField = 'step' | 'harm' | 'why' | 'change' | 'manifests' | 'withFault' | 'withoutFault' | 'isMendedByRestart' | 'otherPlans'
+
+export interface ReportedFinding extends CommonFinding, Pick<Finding, CopiedField> {
   readonly oracle: string
-  readonly step: string
   readonly differences: readonly string[]
-  readonly harm?: string
-  /** For a note, the reason why it is not a finding. */
-  readonly why?: string
   /** Unset if the problem occurs without a fault. */
   readonly plan?: { readonly id: string; readonly step: string; readonly fault: string; readonly why: string }
-  /** The update plan that showed the problem. It has no fault. */
-  readonly change?: { readonly id: string; readonly text: string }
-  /** Two small versions of the object, as YAML. Applying the first, the second and the first again shows the problem. */
-  readonly manifests?: readonly [string, string]
-  readonly withFault: ReproductionCount
-  readonly withoutFault: ReproductionCount
-  readonly isMendedByRestart?: boolean
-  readonly otherPlans: readonly string[]
   readonly log?: string
   readonly trace?: string
   /** A file with the manifests, which can be passed as steps. */
@@ -275,16 +265,9 @@ function noVerdictReasons(
   ].filter(reason => reason !== false)
 }
 
-function reportedFinding(finding: Finding): ReportedFinding {
-  const { id, title, oracle, step, lines, harm, why, plan, withFault, withoutFault, isMendedByRestart, otherPlans } = finding
-  return {
-    ...{ id, title, oracle, step, differences: lines, evidence: lines },
-    ...(harm !== undefined && { harm }),
-    ...(why !== undefined && { why }),
-    ...(plan !== undefined && { plan: { id: plan.id, step: plan.step, fault: plan.text, why: plan.why } }),
-    ...(finding.change && { change: finding.change }),
-    ...(finding.manifests && { manifests: finding.manifests }),
-    ...{ withFault, withoutFault, otherPlans },
-    ...(isMendedByRestart !== undefined && { isMendedByRestart })
-  }
+function reportedFinding({ plan, lines, ...finding }: Finding): ReportedFinding {
+  const { id, title, oracle, step, harm, why, change, manifests, withFault, withoutFault, isMendedByRestart, otherPlans } = finding
+  const fault = plan && { id: plan.id, step: plan.step, fault: plan.text, why: plan.why }
+  const optional = definedFieldsOf({ harm, why, plan: fault, change, manifests, isMendedByRestart })
+  return { id, title, oracle, step, differences: lines, evidence: lines, withFault, withoutFault, otherPlans, ...optional }
 }

@@ -55,15 +55,8 @@ async function isReferenceValid({ pool, options, signal }: SearchContext, cached
   const comparesPlans = options.plans?.some(pattern => /[*?]/.test(pattern)) ?? true
   const control = () => pool.run(() => ({ reference, patienceMs: cached.quietMs }), 'first', signal)
   const outcomes = await Promise.allSettled(Array.from({ length: controlRunsNeeded(reference, comparesPlans) }, control))
-  const results = outcomes.flatMap(outcome =>
-    outcome.status === 'fulfilled' && outcome.value.fixedPorts.length === cached.fixedPorts.length ? outcome.value : []
+  const runs = outcomes.flatMap(outcome =>
+    outcome.status === 'fulfilled' && outcome.value.fixedPorts.length === cached.fixedPorts.length ? outcome.value.run : []
   )
-  return (
-    results.length === outcomes.length &&
-    isReferenceCurrent(
-      reference,
-      results.map(({ run }) => run),
-      comparesPlans
-    )
-  )
+  return runs.length === outcomes.length && isReferenceCurrent(reference, runs, comparesPlans)
 }

@@ -4,6 +4,7 @@
 
 import * as fs from 'node:fs'
 import { findExecutable } from '../../../runtime/platform/index.js'
+import { definedFieldsOf } from '../../../runtime/std/index.js'
 import { readAcceptFile } from '../../../tools/findings/node/index.js'
 import { ManifestReader } from '../../../tools/manifests/node/index.js'
 import {
@@ -124,8 +125,7 @@ function readSettings(options: ReadOptions, notify: (text: string) => void): Ope
   const reader = options[sharedReader]
   const workload = readWorkload(options.steps, reader)
   const [crds, webhooks] = [appendManifests(options.crds, workload.crds), appendManifests(options.webhooks, workload.webhooks)]
-  const programOptions = { crds, webhooks, rbac, namespace, env, isolate, inCluster, clock, deployment }
-  const program: RunOptions = Object.fromEntries(Object.entries(programOptions).filter(([, value]) => value !== undefined))
+  const program: RunOptions = definedFieldsOf({ crds, webhooks, rbac, namespace, env, isolate, inCluster, clock, deployment })
   readCommand(options.command, program)
   if (options.upgradeFrom !== undefined) readCommand(options.upgradeFrom, program)
   const settings = resolveOperatorSettings(
@@ -208,6 +208,11 @@ function exploreWithSettings(options: ExploreOptions, settings: OperatorSettings
 const emptyObjectsIn = (namespace: string): KubernetesObject[] =>
   ['Secret', 'ConfigMap'].map(kind => ({ apiVersion: 'v1', kind, metadata: { namespace, name: emptyObjectName } }))
 
+function selectionOf(plans: ExploreOptions['plans']): 'all' | 'some' | 'none' {
+  if (plans === undefined) return 'all'
+  return plans.every(id => id === 'none') ? 'none' : 'some'
+}
+
 async function runAndBuildReport(
   options: ReadOptions,
   { replay, ...commandLine }: CommandLineOptions,
@@ -231,14 +236,7 @@ async function runAndBuildReport(
       hasRealContainers: rest.cluster?.runtime === 'runc',
       hasMocks: hasMocks(options),
       lacksCoverFlag: !collector.isInstrumented && isGoBinary(program),
-      selection:
-        commandLine.isListOnly === true
-          ? 'list'
-          : rest.plans === undefined
-            ? 'all'
-            : rest.plans.every(id => id === 'none')
-              ? 'none'
-              : 'some',
+      selection: commandLine.isListOnly === true ? 'list' : selectionOf(rest.plans),
       artifactsOf: finding => ({
         ...(replay && { replay: replay((finding.plan ?? finding.change)?.id ?? 'none') }),
         ...(out !== undefined && writeFindingFiles(out, finding, text => notices.push(text)))

@@ -4,7 +4,7 @@ import type { ChaosMethods, RuleHandle } from '../../index.js'
 import type { Plan, RequestSelector } from '../analysis/index.js'
 import type { StepRunner } from './single-run-driver.js'
 
-export type ApiRuleOptions = Parameters<ChaosMethods['api']>[0]
+type ApiRuleOptions = Parameters<ChaosMethods['api']>[0]
 
 /** How long the operator's cache is kept stale. An operator that requeues after a second or two reconciles within this time. */
 export const staleCacheMs = 2_300

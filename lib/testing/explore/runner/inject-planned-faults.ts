@@ -6,11 +6,11 @@ import type { KubernetesObject, Program, RuleHandle } from '../../index.js'
 import { type DriftTarget, type Plan, type PlanKind, qualifiedResourceOf, stepsUser } from '../analysis/index.js'
 import { lockResourceOf } from './cluster-recorder.js'
 import { deleteIfExists } from './delete-if-exists.js'
-import { type ApiRuleOptions, addRule, addWriteRule, recordFiredAtRequest, staleCacheMs } from './fault-rules.js'
+import { addRequestRule, addRule, addWriteRule, recordFiredAtRequest, staleCacheMs } from './fault-rules.js'
 import { waitUntilQuiet } from './idle-detection.js'
 import { passIdleTime, silenceWatches } from './idle-periods-and-silent-watches.js'
 import { runUpgrade } from './operator-upgrade.js'
-import { causeConflict, failRead, loseResponseWithLaggingWatch } from './request-faults.js'
+import { causeConflict, failRequest, loseResponseWithLaggingWatch } from './request-faults.js'
 import { foregroundResources, type StepRunner } from './single-run-driver.js'
 import { waitUntilIdle } from './step-wait-durations.js'
 
@@ -18,10 +18,10 @@ type RunFault = (runner: StepRunner, plan: Plan) => Promise<unknown>
 
 export const faultRunners: Readonly<Record<PlanKind, RunFault>> = {
   kill: killAfterWrite,
-  refuse: (runner, plan) => failWrite(runner, plan, { fail: 500 }),
-  lose: (runner, plan) => failWrite(runner, plan, { loseAnswer: true }),
+  refuse: async (runner, plan) => failRequest(runner, await addWriteRule(runner, plan, { fail: 500 })),
+  lose: async (runner, plan) => failRequest(runner, await addWriteRule(runner, plan, { loseAnswer: true })),
   'lose-late': loseResponseWithLaggingWatch,
-  read: failRead,
+  read: async (runner, plan) => failRequest(runner, await addRequestRule(runner, plan, { fail: 500 })),
   conflict: causeConflict,
   late: delayWatch,
   gap: dropWatchEvents,
@@ -53,15 +53,7 @@ async function killAfterWrite(runner: StepRunner, plan: Plan): Promise<void> {
     await recordFiredAtRequest(runner, rule)
     await runner.operator.start()
   })
-  await runner.startStep()
-  await runner.finishStep()
-}
-
-async function failWrite(runner: StepRunner, plan: Plan, effect: ApiRuleOptions): Promise<void> {
-  const rule = await addWriteRule(runner, plan, effect)
-  runner.onRuleFired(rule, () => recordFiredAtRequest(runner, rule))
-  await runner.startStep()
-  await runner.finishStep()
+  await runner.runStep()
 }
 
 async function delayWatch(runner: StepRunner, plan: Plan): Promise<void> {
@@ -168,8 +160,7 @@ async function breakWatches(runner: StepRunner, plan: Plan): Promise<void> {
   await runner.cluster.settled({ timeoutMs: headStartMs, signal: runner.signal }).catch(() => undefined)
   await rule.heal()
   if ((await rule.hits()) > 0) runner.recordFired()
-  await runner.startStep()
-  await runner.finishStep()
+  await runner.runStep()
 }
 
 /** Runs the step without a fault and, if it ends as expected, calls `action` within the same step. */
@@ -302,8 +293,7 @@ function driftPatch(object: KubernetesObject, [section = '', field = '']: readon
 }
 
 async function restart(runner: StepRunner): Promise<void> {
-  await runner.startStep()
-  if (!(await runner.finishStep())) return
+  if (!(await runner.runStep())) return
   runner.recordFired()
   await runner.restart()
 }

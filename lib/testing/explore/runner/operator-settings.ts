@@ -15,6 +15,7 @@ import {
 } from '../../index.js'
 import { findCrd } from './discover-samples.js'
 import type { Workload } from './read-workload.js'
+import { objectsInSteps } from './updates/update-plans.js'
 
 export interface OperatorSettings {
   readonly program: RunOptions
@@ -31,8 +32,6 @@ export function resolveOperatorSettings(program: RunOptions, workload: Workload)
   return { ...settings, notices: [...projectChoices, ...describeDeployment(deployment, settings.program.env), ...settings.notices] }
 }
 
-const objectsOf = ({ steps }: Workload): KubernetesObject[] => steps.flatMap(step => ('objects' in step ? step.objects : []))
-
 const hasRunSteps = ({ steps }: Workload): boolean => steps.some(step => 'run' in step)
 
 const namespacesOf = (objects: readonly KubernetesObject[]): string[] => [
@@ -42,7 +41,7 @@ const namespacesOf = (objects: readonly KubernetesObject[]): string[] => [
 /** Returns the steps' custom objects that have a namespace. */
 function samplesOf({ workload, installation }: OperatorSettings): KubernetesObject[] {
   const installed = installation.objects.map(({ object }) => object)
-  return objectsOf(workload).filter(object => findCrd(installed, object)?.spec.scope === 'Namespaced')
+  return objectsInSteps(workload.steps).filter(object => findCrd(installed, object)?.spec.scope === 'Namespaced')
 }
 
 /** Returns the namespaces to which the operator is confined, or none if it may work in all of them. */
@@ -84,7 +83,7 @@ function adjustVariables(settings: OperatorSettings): OperatorSettings {
   if (installation.deployment === undefined) return settings
   const { values } = resolveVariables(installation.deployment, { ...installation.env, ...program.env })
   const samples = samplesOf(settings)
-  const needed = namespacesOf([...samples, ...objectsOf(workload).filter(({ metadata }) => metadata.namespace)])
+  const needed = namespacesOf([...samples, ...objectsInSteps(workload.steps).filter(({ metadata }) => metadata.namespace)])
   const isConfined =
     installation.grants?.every(({ namespace }) => namespace) || samples.some(sample => allowedNamespaces(settings, sample).length > 0)
   const isKnown = installation.isDeploymentNamed && samples.length > 0 && !hasRunSteps(workload)

@@ -169,14 +169,10 @@ async function addSecondStorageClass({ client }: RunningCluster): Promise<void> 
 }
 
 async function runSteps(runner: StepRunner, { plan }: RunSpec): Promise<void> {
-  const runNext = async (): Promise<void> => {
-    await runner.startStep()
-    await runner.finishStep()
-  }
   // An upgrade runs the earlier steps itself.
-  while (plan?.kind !== 'upgrade' && runner.next !== undefined && runner.next !== plan?.step) await runNext()
+  while (plan?.kind !== 'upgrade' && runner.next !== undefined && runner.next !== plan?.step) await runner.runStep()
   if (plan === undefined || runner.next === undefined) return
   await faultRunners[plan.kind](runner, plan)
   if (runner.record.fired === undefined || plan.lastStep === undefined) return
-  while (runner.next !== undefined && !runner.revisions.has(plan.lastStep)) await runNext()
+  while (runner.next !== undefined && !runner.revisions.has(plan.lastStep)) await runner.runStep()
 }

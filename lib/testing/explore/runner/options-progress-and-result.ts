@@ -76,7 +76,7 @@ export type ExploreProgress =
   /** `why` is set when learning starts over. */
   | { readonly type: 'learning'; readonly runs: number; readonly why?: string }
   | { readonly type: 'notice'; readonly text: string }
-  | { readonly type: 'planned'; readonly plans: number; readonly reference: Reference }
+  | { readonly type: 'planned'; readonly plans: number }
   | {
       readonly type: 'played'
       readonly done: number

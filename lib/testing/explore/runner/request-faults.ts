@@ -1,10 +1,10 @@
-// Implements the plans `lose-late`, `read` and `conflict`. A rule that holds a write or a watch is healed by the
-// callback that runs when the fault fires, so the fault does not outlast its step.
+// Implements the plans that fail one request. A rule that holds a write or a watch is healed by the callback that runs
+// when the fault fires, so the fault does not outlast its step.
 
 import type { OpenRequest } from '../../../kubernetes/apiserver/index.js'
-import { ApiError, type Client, fetchOpenRequests } from '../../index.js'
+import { ApiError, type Client, fetchOpenRequests, type RuleHandle } from '../../index.js'
 import type { Plan } from '../analysis/index.js'
-import { addRequestRule, addRule, addWriteRule, recordFiredAtRequest, staleCacheMs } from './fault-rules.js'
+import { addRule, addWriteRule, recordFiredAtRequest, staleCacheMs } from './fault-rules.js'
 import type { StepRunner } from './single-run-driver.js'
 import { waitUntilIdle } from './step-wait-durations.js'
 
@@ -20,15 +20,12 @@ export async function loseResponseWithLaggingWatch(runner: StepRunner, plan: Pla
     if ((await lost.hits()) > 0) await recordFiredAtRequest(runner, lost)
     if ((await lag.missed()) === 0) runner.recordMissed('event')
   })
-  await runner.startStep()
-  await runner.finishStep()
+  await runner.runStep()
 }
 
-export async function failRead(runner: StepRunner, plan: Plan): Promise<void> {
-  const rule = await addRequestRule(runner, plan, { fail: 500 })
+export async function failRequest(runner: StepRunner, rule: RuleHandle): Promise<void> {
   runner.onRuleFired(rule, () => recordFiredAtRequest(runner, rule))
-  await runner.startStep()
-  await runner.finishStep()
+  await runner.runStep()
 }
 
 export async function causeConflict(runner: StepRunner, plan: Plan): Promise<void> {
@@ -44,8 +41,7 @@ export async function causeConflict(runner: StepRunner, plan: Plan): Promise<voi
     await waitUntilIdle(runner)
     if (recorder.operatorRequests.some(({ fault, code }) => fault === rule.id && code === 409)) await recordFiredAtRequest(runner, rule)
   })
-  await runner.startStep()
-  await runner.finishStep()
+  await runner.runStep()
 }
 
 /**

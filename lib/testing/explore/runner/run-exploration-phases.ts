@@ -172,7 +172,7 @@ class Explorer {
     for (const text of describeFacts(learned.reference, learned.idleMs)) options.onProgress?.({ type: 'notice', text })
     const { updates, faults } = selectPlans(learned.reference, options, this.fields?.plans)
     const plans = { updates, faults: faults.filter(({ kind }) => kind !== 'leader' || !isSerial) }
-    options.onProgress?.({ type: 'planned', plans: updates.length + plans.faults.length, reference: learned.reference })
+    options.onProgress?.({ type: 'planned', plans: updates.length + plans.faults.length })
     this.search = new Search(context, learned, plans)
     return options.isListOnly ? undefined : this.search.runAll(checksLateWrites)
   }

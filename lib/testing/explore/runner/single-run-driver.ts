@@ -150,6 +150,11 @@ export class StepRunner implements RunState {
       })
   }
 
+  async runStep(): Promise<boolean> {
+    await this.startStep()
+    return this.finishStep()
+  }
+
   /** Runs the plan's step without closing it, and resolves to whether it ended as expected. */
   async settleStep(): Promise<boolean> {
     if (this.#isStepReopened) return true

@@ -1,6 +1,6 @@
 // Merges the results of update plans into findings and notes. Two symptoms share a finding only if the runs suggest one cause.
 
-import { addToMultimap } from '../../../../runtime/std/index.js'
+import { addToMultimap, definedFieldsOf } from '../../../../runtime/std/index.js'
 import { type Finding, linesMax, shorten } from '../findings.js'
 import type { StateDifference } from '../oracle.js'
 import { workloadKindPattern } from '../oracles/benign-differences.js'
@@ -85,8 +85,7 @@ function findingOf(sightings: readonly Sighting[], updatedKeys: ReadonlySet<stri
       [...new Set([...lines.slice(0, linesMax - 1), ...otherLines, ...lines])],
       linesMax + Math.min(otherLines.length, otherFieldsMax)
     ),
-    ...(lead.harm !== undefined && { harm: lead.harm }),
-    ...(manifests !== undefined && { manifests }),
+    ...definedFieldsOf({ harm: lead.harm, manifests }),
     ...{ withFault: { times: 0, of: 0 }, withoutFault: { times, of: times } },
     otherPlans: distinct(item => item.observation.change.id).filter(id => id !== change.id),
     mayNeedApplication:
