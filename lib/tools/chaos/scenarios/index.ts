@@ -1,5 +1,6 @@
 // The standard scenarios turn a user's manifests into experiment files, and their reports into one verdict. This folder
-// does no I/O.
+// does no I/O. `setup` builds the cluster, `accounting` records what a run has exercised, and `patches` proposes and
+// judges fixes.
 
 export { withAccount } from './accounting/settlement.js'
 export { type Application, imagesOf, objectsOf, podSpecOf, type ScenarioSettings, workloadsOf } from './application.js'
